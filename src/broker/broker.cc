@@ -215,8 +215,9 @@ void Broker::fetch(std::string_view name, FetchRequest request) {
 }
 
 void Broker::group(std::string_view name, GroupRequest request) {
-  if (const auto& dead = request.call.queue.dead_topic) {
-    const Status usable = admin::check_dead_option(*metadata_.view(), name, *dead);
+  if (const auto* verb = request.call.as<cursors::verbs::ConfigureQueue>();
+      verb != nullptr && verb->change.dead_topic) {
+    const Status usable = admin::check_dead_option(*metadata_.view(), name, *verb->change.dead_topic);
     if (!usable) return request.done(fail(usable.error()));
   }
   if (!accepts()) return request.done(fail(refusal()));

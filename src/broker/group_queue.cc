@@ -3,24 +3,34 @@
 #include <algorithm>
 #include <iterator>
 #include <utility>
+#include <variant>
 
 #include "broker/offset_resolver.h"
 
 namespace walrus::broker {
 
 using protocol::Position;
-using Verb = cursors::GroupCall::Verb;
+namespace verbs = cursors::verbs;
 
 namespace {
 
 constexpr std::size_t kMaxJoinedSpans = 1'000;
 
-bool reads(const cursors::GroupCall& call) { return call.verb == Verb::kRead || call.verb == Verb::kLease; }
+bool reads(const cursors::GroupCall& call) { return call.is<verbs::Read, verbs::Lease>(); }
 
 std::uint64_t count_of(const std::vector<protocol::OffsetSpan>& spans) {
   std::uint64_t records = 0;
   for (const protocol::OffsetSpan& span : spans) records += span.last - span.first + 1;
   return records;
+}
+
+/// One call can do the work of two Commits, and of two Acks that stay within the limits together.
+bool can_join(const cursors::GroupCall& first, const cursors::GroupCall& second) {
+  if (first.is<verbs::Commit>()) return second.is<verbs::Commit>();
+  const verbs::Ack* const one = first.as<verbs::Ack>();
+  const verbs::Ack* const other = second.as<verbs::Ack>();
+  return one != nullptr && other != nullptr && one->spans.size() < kMaxJoinedSpans &&
+         count_of(one->spans) + count_of(other->spans) <= limits::kMaxLeases;
 }
 
 }  // namespace
@@ -43,18 +53,15 @@ void GroupQueue::add(GroupRequest request) {
 
 /// True when `next` has become a part of `last`.
 bool GroupQueue::join(Pending& last, Pending& next) {
-  if (last.sent || last.call.verb != next.call.verb) return false;
-  std::vector<protocol::OffsetSpan>& spans = last.call.queue.spans;
-  if (next.call.verb == Verb::kAck) {
-    const std::uint64_t records = count_of(spans) + count_of(next.call.queue.spans);
-    if (spans.size() >= kMaxJoinedSpans || records > limits::kMaxLeases) return false;
-  } else if (next.call.verb != Verb::kCommit) {
-    return false;
-  }
+  if (last.sent || !can_join(last.call, next.call)) return false;
   if (last.joined.empty()) last.joined.push_back(last.call);
   last.joined.push_back(next.call);
-  last.call.offset = std::max(last.call.offset, next.call.offset);
-  std::ranges::move(next.call.queue.spans, std::back_inserter(spans));
+  if (auto* commit = std::get_if<verbs::Commit>(&last.call.verb)) {
+    commit->offset = std::max(commit->offset, next.call.as<verbs::Commit>()->offset);
+  } else {
+    auto& spans = std::get<verbs::Ack>(last.call.verb).spans;
+    std::ranges::copy(next.call.as<verbs::Ack>()->spans, std::back_inserter(spans));
+  }
   last.waiters.push_back(std::move(next.waiters.front()));
   return true;
 }
@@ -122,7 +129,7 @@ void GroupQueue::resolve(const std::string& group, const metadata::PartitionInfo
                    here.resolving = false;
                    if (offset) {
                      seek->position = {.kind = Position::Kind::kOffset, .value = offset->value()};
-                     seek->call.offset = *offset;
+                     seek->call.set_position(*offset);
                      insert(here.requests, std::move(*seek));
                    } else if (may_retry(Retry::kIdempotentRequest, offset.error().code)) {
                      self->delay(std::move(*seek));

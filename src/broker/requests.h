@@ -67,7 +67,7 @@ struct FetchRequest {
 /// A request about a cursor or a work queue.
 struct GroupRequest {
   cursors::GroupCall call;
-  protocol::Position position = {};  ///< a seek's target; resolved to call.offset
+  protocol::Position position = {};  ///< unless it is an offset, it is resolved for GroupCall::set_position()
   std::shared_ptr<const cursors::Requester> requester;
   std::function<void(const Result<cursors::GroupResponse>&)> done;
 };

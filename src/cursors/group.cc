@@ -11,8 +11,6 @@
 
 namespace walrus::cursors {
 
-using Verb = GroupCall::Verb;
-
 namespace {
 
 std::unexpected<Error> refuse_lease() {
@@ -61,45 +59,52 @@ Status Group::usable() const {
 
 void Group::execute(const GroupCall& call, GroupDone done) {
   used_at_ = context_->loop.turn_time();
-  if (call.verb == Verb::kForget) return forget(std::move(done));
+  if (call.is<verbs::Forget>()) return forget(std::move(done));
   if (Status status = usable(); !status) return done(fail(status.error()));
-  if (!work_ && (call.verb == Verb::kRead || call.verb == Verb::kCommit)) reads_ = true;
+  if (!work_ && call.is<verbs::Read, verbs::Commit>()) reads_ = true;
   if (work_) work_->follow_configs();
-  switch (call.verb) {
-    case Verb::kRead:
-      return serve({.call = call, .until = context_->loop.now() + call.wait, .done = std::move(done)});
-    case Verb::kCommit:
-      return commit(call.offset, std::move(done));
-    case Verb::kSeek:
-      return seek(call.offset, std::move(done));
-    case Verb::kQueue:
-      return as_work_queue().configure(call.queue, std::move(done));
-    case Verb::kEndQueue:
-      return end_work_queue(std::move(done));
-    case Verb::kLease:
-      if (reads_) return done(refuse_lease());
-      renew_share_queue();
-      return as_work_queue().lease(call, std::move(done));
-    case Verb::kAck:
-      if (!work_) return done(fail(ErrorCode::kRefused, "the group is no work queue"));
-      return work_->acknowledge(call.queue.spans, std::move(done));
-    case Verb::kNack:
-    case Verb::kExtend:
-      if (!work_) return done(fail(ErrorCode::kConflict, "the record is not on lease"));
-      return call.verb == Verb::kNack ? work_->give_up(call.queue, std::move(done))
-                                      : work_->extend(call.queue, std::move(done));
-    case Verb::kShare:
-    case Verb::kAcquire:
-    case Verb::kAcknowledge:
-    case Verb::kRelease:
-    case Verb::kWatch:
-    case Verb::kTakeTurn:
-    case Verb::kEndTurn:
-      return execute_for_share_group(call, std::move(done));
-    case Verb::kForget:
-    case Verb::kList:
-      return;
+  if (call.is<verbs::Read>()) {
+    return serve({.call = call, .until = context_->loop.now() + call.wait, .done = std::move(done)});
   }
+  if (const auto* verb = call.as<verbs::Commit>()) return commit(verb->offset, std::move(done));
+  if (const auto* verb = call.as<verbs::Seek>()) return seek(verb->offset, std::move(done));
+  if (call.is_of_share_member()) return execute_for_share_member(call, std::move(done));
+  execute_for_work_queue(call, std::move(done));
+}
+
+void Group::execute_for_work_queue(const GroupCall& call, GroupDone done) {
+  if (const auto* verb = call.as<verbs::ConfigureQueue>()) {
+    return as_work_queue().configure(verb->change, std::move(done));
+  }
+  if (call.is<verbs::EndQueue>()) return end_work_queue(std::move(done));
+  if (reads_ && call.is<verbs::Share, verbs::Lease>()) return done(refuse_lease());
+  if (const auto* verb = call.as<verbs::Share>()) {
+    const bool is_new = !work_;
+    return as_work_queue().share(is_new, verb->user.get(), std::move(done));
+  }
+  if (call.is<verbs::Lease>()) {
+    renew_share_queue();
+    return as_work_queue().lease(call, std::move(done));
+  }
+  if (const auto* verb = call.as<verbs::Ack>()) {
+    if (!work_) return done(fail(ErrorCode::kRefused, "the group is no work queue"));
+    return work_->acknowledge(verb->spans, std::move(done));
+  }
+  if (!work_) return done(fail(ErrorCode::kConflict, "the record is not on lease"));
+  if (const auto* verb = call.as<verbs::Nack>()) return work_->give_up(*verb, std::move(done));
+  work_->extend(std::get<verbs::Extend>(call.verb), std::move(done));
+}
+
+void Group::execute_for_share_member(const GroupCall& call, GroupDone done) {
+  if (!work_) return done(fail(ErrorCode::kNotFound, "the group is no work queue"));
+  if (const auto* verb = call.as<verbs::Acknowledge>()) return work_->acknowledge(*verb, std::move(done));
+  if (const auto* verb = call.as<verbs::Release>()) return work_->release(verb->holder, std::move(done));
+  if (const auto* verb = call.as<verbs::TakeTurn>()) return done(work_->take_turn(verb->holder));
+  if (const auto* verb = call.as<verbs::EndTurn>()) {
+    work_->end_turn(verb->holder);
+    return done(GroupResponse());
+  }
+  work_->lease(call, std::move(done));
 }
 
 /// Workers that use other protocols are not members of the share group. So while they wait for records, the queue is
@@ -108,19 +113,6 @@ void Group::renew_share_queue() {
   if (!record_.stored().of_share_group() || used_at_ < next_renewal_) return;
   next_renewal_ = used_at_ + std::chrono::minutes(10);
   on_moved();
-}
-
-void Group::execute_for_share_group(const GroupCall& call, GroupDone done) {
-  if (call.verb == Verb::kShare) {
-    if (reads_) return done(refuse_lease());
-    const bool is_new = !work_;
-    return as_work_queue().share(is_new, call.queue.user.get(), std::move(done));
-  }
-  if (!work_) return done(fail(ErrorCode::kNotFound, "the group is no work queue"));
-  if (call.verb == Verb::kAcknowledge) return work_->acknowledge(call.share, std::move(done));
-  if (call.verb == Verb::kRelease) return work_->release(call.share.holder, std::move(done));
-  if (call.verb == Verb::kTakeTurn || call.verb == Verb::kEndTurn) return done(work_->change_turn(call));
-  work_->lease(call, std::move(done));
 }
 
 WorkGroup& Group::as_work_queue() {
@@ -154,12 +146,12 @@ void Group::serve(PendingRead read) {
     respond_empty(std::move(read.done));
     return wake_later();
   }
-  if (work_ && read.call.verb == Verb::kRead) {  // the group may have become a work queue while the read was parked
+  if (work_ && read.call.is<verbs::Read>()) {  // the group may have become a work queue while the read was parked
     read.done(fail(ErrorCode::kInvalidArgument, "the group is a work queue: LEASE gives its records"));
     return wake_later();
   }
   if (work_) return work_->serve(std::move(read));
-  if (read.call.verb != Verb::kRead) {
+  if (!read.call.is<verbs::Read>()) {
     read.done(refuse_lease());
     return wake_later();
   }
@@ -168,8 +160,8 @@ void Group::serve(PendingRead read) {
 }
 
 void Group::read_records(PendingRead read) {
-  const GroupCall& call = read.call;
-  cursor_->read(call.records, call.bytes, call.advance,
+  const auto verb = std::get<verbs::Read>(read.call.verb);
+  cursor_->read(verb.max_records, verb.max_bytes, verb.advance,
                 [weak = weak_from_this(), read = std::move(read)](Result<CursorRead> found) mutable {
                   const auto self = weak.lock();
                   if (!self || !found) {

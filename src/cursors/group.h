@@ -106,7 +106,8 @@ class Group : public std::enable_shared_from_this<Group> {
   WorkGroup& as_work_queue();
   void end_work_queue(GroupDone done);
   void renew_share_queue();
-  void execute_for_share_group(const GroupCall& call, GroupDone done);
+  void execute_for_work_queue(const GroupCall& call, GroupDone done);
+  void execute_for_share_member(const GroupCall& call, GroupDone done);
   void serve(PendingRead read);
   void read_records(PendingRead read);
   void respond_empty(GroupDone done) const;

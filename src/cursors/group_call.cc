@@ -1,111 +1,17 @@
 #include "cursors/group_call.h"
 
-#include <fmt/core.h>
-
 #include <utility>
 
 #include "io/message.h"
-#include "metadata/state/cursors/queue_message.h"
 #include "peer.pb.h"
 #include "replication/batch_body.h"
 #include "storage/record_batch.h"
 
 namespace walrus::cursors {
 
-void write_call(const GroupCall& call, peer::Group& to) {
-  to.set_verb(static_cast<std::uint32_t>(call.verb));
-  to.set_group(call.group);
-  to.set_offset(call.offset.value());
-  to.set_records(call.records);
-  to.set_bytes(call.bytes);
-  to.set_advance(call.advance);
-  to.set_wait_ms(static_cast<std::uint32_t>(call.wait.count()));
-  for (const protocol::OffsetSpan& span : call.queue.spans) {
-    to.add_spans(span.first);
-    to.add_spans(span.last);
-  }
-  to.set_tries(call.queue.attempts);
-  if (call.queue.visible_ms) to.set_visible_ms(*call.queue.visible_ms);
-  if (call.queue.delay_ms) to.set_delay_ms(*call.queue.delay_ms);
-  if (call.queue.max_attempts) to.set_max_tries(*call.queue.max_attempts);
-  if (call.queue.in_flight) to.set_in_flight(*call.queue.in_flight);
-  if (call.queue.dead_topic) to.set_dead_topic(*call.queue.dead_topic);
-  to.set_busy(call.queue.busy);
-  if (call.queue.user) to.set_user(metadata::to_message(*call.queue.user).SerializeAsString());
-  to.set_member(call.share.holder.member);
-  to.set_session(call.share.holder.session);
-  to.set_whole_batches(call.share.whole_batches);
-  for (const Acknowledgement& one : call.share.acknowledgements) {
-    to.add_acknowledgements(one.first.value());
-    to.add_acknowledgements(one.last.value());
-    to.add_acknowledgements(std::to_underlying(one.type));
-  }
-}
-
-namespace {
-
-/// The client's node has checked these bounds already.
-bool within_bounds(const GroupCall& call) {
-  const auto max_ms = static_cast<std::uint32_t>(limits::kMaxLeaseTime / std::chrono::milliseconds(1));
-  if (call.delivers() && (call.records == 0 || call.bytes == 0)) return false;
-  if (call.wait > limits::kMaxReadWait) return false;
-  Offset next;
-  for (const Acknowledgement& one : call.share.acknowledgements) {
-    if (one.first < next || one.last < one.first || one.last.value() > INT64_MAX) return false;
-    if (one.type > Acknowledgement::Type::kRenew) return false;
-    next = one.last + 1;
-  }
-  std::uint64_t count = 0;
-  for (const protocol::OffsetSpan& span : call.queue.spans) {
-    if (span.first > span.last || span.last - span.first >= limits::kMaxLeases) return false;
-    count += span.last - span.first + 1;
-  }
-  return count <= limits::kMaxLeases && call.queue.visible_ms.value_or(0) <= max_ms &&
-         call.queue.delay_ms.value_or(0) <= max_ms && call.queue.max_attempts.value_or(0) <= limits::kMaxAttempts &&
-         call.queue.in_flight.value_or(1) - 1 < limits::kMaxLeases;
-}
-
-}  // namespace
-
-Result<GroupCall> read_call(const peer::Group& from) {
-  if (from.verb() < 1 || from.verb() > static_cast<std::uint32_t>(GroupCall::Verb::kEndTurn)) {
-    return fail(ErrorCode::kUnsupported,
-                fmt::format("request {} about a group is not known to this version of walrusd", from.verb()));
-  }
-  GroupCall call{.verb = static_cast<GroupCall::Verb>(from.verb()),
-                 .group = from.group(),
-                 .offset = Offset(from.offset()),
-                 .records = from.records(),
-                 .bytes = from.bytes(),
-                 .advance = from.advance(),
-                 .wait = std::chrono::milliseconds(from.wait_ms())};
-  for (int i = 0; i + 1 < from.spans_size(); i += 2) {
-    call.queue.spans.push_back({.first = from.spans(i), .last = from.spans(i + 1)});
-  }
-  call.queue.attempts = from.tries();
-  if (from.has_visible_ms()) call.queue.visible_ms = from.visible_ms();
-  if (from.has_delay_ms()) call.queue.delay_ms = from.delay_ms();
-  if (from.has_max_tries()) call.queue.max_attempts = from.max_tries();
-  if (from.has_in_flight()) call.queue.in_flight = from.in_flight();
-  if (from.has_dead_topic()) call.queue.dead_topic = from.dead_topic();
-  call.queue.busy = from.busy();
-  metadata::PrincipalMessage user;
-  if (!user.ParseFromString(from.user())) {
-    return fail(ErrorCode::kCorrupt, "a request about a group has a malformed user");
-  }
-  if (const auto principal = metadata::principal_from(user)) {
-    call.queue.user = std::make_shared<const Principal>(*principal);
-  }
-  call.share = {.holder = {.member = from.member(), .session = from.session()}, .whole_batches = from.whole_batches()};
-  for (int i = 0; i + 2 < from.acknowledgements_size(); i += 3) {
-    call.share.acknowledgements.push_back({.first = Offset(from.acknowledgements(i)),
-                                           .last = Offset(from.acknowledgements(i + 1)),
-                                           .type = static_cast<Acknowledgement::Type>(from.acknowledgements(i + 2))});
-  }
-  if (!within_bounds(call)) {
-    return fail(ErrorCode::kCorrupt, "a request about a group exceeds the bounds of the protocol");
-  }
-  return call;
+void GroupCall::set_position(Offset offset) {
+  if (auto* seek = std::get_if<verbs::Seek>(&verb)) seek->offset = offset;
+  if (auto* share = std::get_if<verbs::Share>(&verb)) share->offset = offset;
 }
 
 namespace {

@@ -63,12 +63,14 @@ Result<std::shared_ptr<Group>> GroupTable::find_or_open(const GroupCall& call) {
   if (!partition) return fail(ErrorCode::kTopicNotFound);
   const std::shared_ptr<const metadata::Groups> stored = metadata_.view()->groups(*partition);
   const bool is_new = !stored->contains(name);
-  const bool is_shared = call.verb == GroupCall::Verb::kShare;
-  if (is_new) WALRUS_TRY(admit(name, is_shared, *stored));
+  const verbs::Share* const share = call.as<verbs::Share>();
+  if (is_new) WALRUS_TRY(admit(name, share != nullptr, *stored));
   metadata::GroupInfo known = stored->get(name);
   // A group of this name may have been deleted, with proposals that are still on their way to Raft: the new group gets
   // a higher generation than they have.
-  if (is_new) known = {.offset = is_shared ? call.offset : Offset(), .generation = metadata_.view()->version()};
+  if (is_new) {
+    known = {.offset = share != nullptr ? share->offset : Offset(), .generation = metadata_.view()->version()};
+  }
   return open(name, known);
 }
 
@@ -90,14 +92,10 @@ Status GroupTable::admit(const std::string& name, bool is_shared, const metadata
 }
 
 void GroupTable::execute(const GroupCall& call, GroupDone done) {
-  using Verb = GroupCall::Verb;
-  if (call.verb == Verb::kList) return done(GroupResponse{.groups = list()});
-  const bool not_for_get = call.verb >= Verb::kQueue || call.verb == Verb::kForget;
-  if (not_for_get && call.group == metadata::kSharedGroup) {
+  if (call.is<verbs::List>()) return done(GroupResponse{.groups = list()});
+  if (call.group == metadata::kSharedGroup && !call.is<verbs::Read, verbs::Commit, verbs::Seek>()) {
     return done(fail(ErrorCode::kInvalidArgument, "the group of GET stays what it is"));
   }
-  const bool names_records = call.verb == Verb::kAck || call.verb == Verb::kNack || call.verb == Verb::kExtend;
-  if (names_records && call.queue.spans.empty()) return done(fail(ErrorCode::kCorrupt, "the call names no record"));
   const metadata::ViewPtr view = metadata_.view();
   if (!groups_.contains(call.group) && is_for_kafka_group(*view, context_->partition, call)) {
     const metadata::PartitionPtr partition = view->find_partition(context_->partition);
@@ -106,18 +104,19 @@ void GroupTable::execute(const GroupCall& call, GroupDone done) {
       return change_kafka_group(metadata_, context_->loop, context_->partition, call, std::move(done));
     }
   }
-  if (call.verb > Verb::kShare && !exists(call.group)) return done(fail(ErrorCode::kNotFound, "no such work queue"));
-  if (const Offset end = context_->records.high_watermark(); call.verb == Verb::kShare && call.offset > end) {
+  if (call.is_of_share_member() && !exists(call.group)) return done(fail(ErrorCode::kNotFound, "no such work queue"));
+  const verbs::Share* const share = call.as<verbs::Share>();
+  if (const Offset end = context_->records.high_watermark(); share != nullptr && share->offset > end) {
     return done(fail(ErrorCode::kOffsetOutOfRange, fmt::format("the topic ends at {}", end)));
   }
   const auto group = find_or_open(call);
   if (!group) return done(fail(group.error()));
-  if (call.verb != Verb::kSeek) return (*group)->execute(call, std::move(done));
+  const verbs::Seek* const seek = call.as<verbs::Seek>();
+  if (seek == nullptr) return (*group)->execute(call, std::move(done));
   // A group is told of a trim once, so it must not move back into deleted records later.
   const metadata::PartitionPtr partition = metadata_.view()->find_partition(context_->partition);
-  GroupCall seek = call;
-  if (partition) seek.offset = std::max(seek.offset, partition->start());
-  (*group)->execute(seek, std::move(done));
+  const Offset offset = partition ? std::max(seek->offset, partition->start()) : seek->offset;
+  (*group)->execute({.verb = verbs::Seek{offset}, .group = call.group}, std::move(done));
 }
 
 GroupList GroupTable::list() const {

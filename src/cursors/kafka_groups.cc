@@ -44,19 +44,20 @@ bool is_for_kafka_group(const metadata::View& view, PartitionId partition, const
   if (group == nullptr) return false;
   if (group->positions.find(partition) != nullptr) return true;
   const metadata::PartitionPtr found = view.find_partition(partition);
-  const bool moves = call.verb == GroupCall::Verb::kSeek || call.verb == GroupCall::Verb::kForget;
+  const bool moves = call.is<verbs::Seek, verbs::Forget>();
   return moves && found && group->reads_all_partitions_of(found->topic->id);
 }
 
 void change_kafka_group(metadata::MetadataClient& metadata, io::Loop& loop, PartitionId partition,
                         const GroupCall& call, GroupDone done) {
   const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(*metadata.view(), call.group);
-  const bool forget = call.verb == GroupCall::Verb::kForget;
-  if (group == nullptr || (!forget && call.verb != GroupCall::Verb::kSeek)) {
+  const bool forget = call.is<verbs::Forget>();
+  if (group == nullptr || !call.is<verbs::Seek, verbs::Forget>()) {
     return done(fail(ErrorCode::kRefused, fmt::format("{} is a group of Kafka clients: only they read with it, SEEK "
                                                       "and FORGET work while it has no members",
                                                       call.group)));
   }
+  const Offset offset = forget ? Offset() : call.as<verbs::Seek>()->offset;
   metadata::Command command;
   metadata::CommitOffsets::Change& change = *command.mutable_commit_offsets()->add_changes();
   change.set_group(call.group);
@@ -65,11 +66,11 @@ void change_kafka_group(metadata::MetadataClient& metadata, io::Loop& loop, Part
   change.set_time_ms(loop.wall_ms());
   metadata::CommitOffsets::Position& position = *change.add_positions();
   position.set_log(partition.value());
-  position.set_offset(call.offset.value());
+  position.set_offset(offset.value());
   position.set_leader_epoch(-1);
   position.set_forget(forget);
   metadata.propose(std::move(command),
-                   [offset = call.offset, done = std::move(done)](const Result<metadata::Applied>& applied) mutable {
+                   [offset, done = std::move(done)](const Result<metadata::Applied>& applied) mutable {
                      const Status outcome = metadata::outcome_of(applied);
                      if (!outcome) return done(fail(outcome.error()));
                      done(GroupResponse{.first = offset});

@@ -28,11 +28,12 @@ Result<std::vector<metadata::OffsetRange>> record_ranges(const SharedBytes& batc
 
 class Acquisition {
  public:
-  Acquisition(WorkQueue& queue, const GroupCall& call, std::int64_t now_ms, GroupResponse& response)
+  Acquisition(WorkQueue& queue, const verbs::Acquire& call, std::int64_t now_ms, GroupResponse& response)
       : queue_(queue), call_(call), now_ms_(now_ms), response_(response) {}
 
   bool has_space_for(const SharedBytes& batch) const {
-    return records_ == 0 || (records_ < std::min(call_.records, max_delivery_) && bytes_ + batch.size() <= call_.bytes);
+    return records_ == 0 ||
+           (records_ < std::min(call_.max_records, max_delivery_) && bytes_ + batch.size() <= call_.max_bytes);
   }
 
   Status take_from(const SharedBytes& batch) {
@@ -50,7 +51,7 @@ class Acquisition {
       }
       if (queue_.at_last_attempt(run->first)) {
         response_.last_attempt = true;
-        if (call_.queue.busy) break;
+        if (call_.busy) break;
       }
       grant(queue_.next_run(now_ms_, records_left(), std::min(range->end, response_.end), records_).value_or(*run));
     }
@@ -62,7 +63,7 @@ class Acquisition {
 
  private:
   std::uint32_t records_left() const {
-    return (call_.share.whole_batches ? max_delivery_ : std::min(call_.records, max_delivery_)) - records_;
+    return (call_.whole_batches ? max_delivery_ : std::min(call_.max_records, max_delivery_)) - records_;
   }
 
   /// The next offset of the queue, if it is in the batch and follows those acquired so far.
@@ -76,7 +77,7 @@ class Acquisition {
     std::vector<AcquiredRange>& acquired = response_.acquired;
     Offset offset = run.first;
     const std::int64_t until_ms = now_ms_ + queue_.settings().lease_ms;
-    for (const std::uint32_t attempts : queue_.grant(run, until_ms, call_.share.holder, call_.queue.busy)) {
+    for (const std::uint32_t attempts : queue_.grant(run, until_ms, call_.holder, call_.busy)) {
       if (acquired.empty() || acquired.back().last + 1 != offset || acquired.back().attempts != attempts) {
         acquired.push_back({.first = offset, .last = offset, .attempts = attempts});
       }
@@ -89,7 +90,7 @@ class Acquisition {
   }
 
   WorkQueue& queue_;
-  const GroupCall& call_;
+  const verbs::Acquire& call_;
   const std::int64_t now_ms_;
   GroupResponse& response_;
   std::uint32_t records_ = 0;
@@ -99,8 +100,8 @@ class Acquisition {
 
 }  // namespace
 
-Status acquire_records(WorkQueue& queue, const storage::Batches& batches, const GroupCall& call, std::int64_t now_ms,
-                       GroupResponse& response) {
+Status acquire_records(WorkQueue& queue, const storage::Batches& batches, const verbs::Acquire& call,
+                       std::int64_t now_ms, GroupResponse& response) {
   Acquisition acquisition(queue, call, now_ms, response);
   for (const SharedBytes& batch : batches) {
     if (!acquisition.has_space_for(batch)) break;
@@ -112,16 +113,16 @@ Status acquire_records(WorkQueue& queue, const storage::Batches& batches, const 
   return {};
 }
 
-Status apply_acknowledgements(WorkQueue& queue, const ShareArguments& share, std::int64_t now_ms) {
+Status apply_acknowledgements(WorkQueue& queue, const verbs::Acknowledge& call, std::int64_t now_ms) {
   using enum Acknowledgement::Type;
   const Offset start = queue.offset();
-  for (const Acknowledgement& one : share.acknowledgements) {
-    if (queue.is_leased_to(share.holder.member, std::max(one.first, start), one.last + 1)) continue;
+  for (const Acknowledgement& one : call.acknowledgements) {
+    if (queue.is_leased_to(call.holder.member, std::max(one.first, start), one.last + 1)) continue;
     return fail(ErrorCode::kConflict,
                 fmt::format("the member does not have all records from {} to {} on lease", one.first, one.last));
   }
   const metadata::QueueSettings& settings = queue.settings();
-  for (const Acknowledgement& one : share.acknowledgements) {
+  for (const Acknowledgement& one : call.acknowledgements) {
     if (one.type == kAccept || one.type == kGap) {
       queue.pass_over(one.first, one.last + 1);
       continue;

@@ -151,20 +151,21 @@ void WorkGroup::lease(const GroupCall& call, GroupDone done) {
 }
 
 void WorkGroup::serve(PendingRead lease) {
-  if (lease.call.verb == GroupCall::Verb::kWatch) {
+  if (lease.call.is<verbs::Watch>()) {
     if (!has_more()) return group_.park(std::move(lease));
     lease.done(GroupResponse{.has_more = true});
     return group_.wake_later();
   }
-  const bool acquires = lease.call.verb == GroupCall::Verb::kAcquire;
-  // A member of a share group waits with kWatch: it may get records of another partition meanwhile.
+  const verbs::Lease* const verb = lease.call.as<verbs::Lease>();
+  const bool acquires = verb == nullptr;
+  // A member of a share group waits with Watch: it may get records of another partition meanwhile.
   if (acquires && leasing_) return lease.done(GroupResponse());
   const auto run =
-      leasing_ ? std::nullopt : queue_.next_run(now_ms(), acquires ? 1 : lease.call.records, readable_end());
+      leasing_ ? std::nullopt : queue_.next_run(now_ms(), acquires ? 1 : verb->max_records, readable_end());
   const io::TimePoint now = group_.context().loop.now();
   if (leasing_ && lease.until <= now) lease.until = now + kWaitForOtherLease;
   if (!run) return group_.park(std::move(lease));
-  if (!acquires && lease.call.queue.busy && queue_.at_last_attempt(run->first)) {
+  if (!acquires && verb->busy && queue_.at_last_attempt(run->first)) {
     lease.done(fail(ErrorCode::kConflict,
                     "the next record is at its last attempt: finish the others, then lease without busy=1"));
     return group_.wake_later();
@@ -193,11 +194,12 @@ void WorkGroup::serve_again(PendingRead lease) {
 }
 
 void WorkGroup::read_for_lease(WorkQueue::Run run, PendingRead lease) {
-  const bool acquires = lease.call.verb == GroupCall::Verb::kAcquire;
+  const verbs::Lease* const verb = lease.call.as<verbs::Lease>();
+  const bool acquires = verb == nullptr;
   storage::Batches cached;
   if (acquires) {
     cached = group_.cursor().kept().from(run.first);
-  } else if (auto batch = group_.cursor().kept().take(run.first, run.count, lease.call.bytes)) {
+  } else if (auto batch = group_.cursor().kept().take(run.first, run.count, verb->max_bytes)) {
     cached.push_back(*std::move(batch));
   }
   storage::BatchesDone on_read = [weak = weak(), run, acquires, from_cache = !cached.empty(),
@@ -219,7 +221,8 @@ void WorkGroup::read_for_lease(WorkQueue::Run run, PendingRead lease) {
 }
 
 void WorkGroup::grant(WorkQueue::Run run, PendingRead lease, storage::Batches batches) {
-  const auto found = next_records(batches, run.first, run.count, lease.call.bytes);
+  const auto verb = std::get<verbs::Lease>(lease.call.verb);
+  const auto found = next_records(batches, run.first, run.count, verb.max_bytes);
   if (!found) return lease.done(fail(found.error()));
   if (found->first > run.first) {
     queue_.pass_over(run.first, found->first);
@@ -229,14 +232,14 @@ void WorkGroup::grant(WorkQueue::Run run, PendingRead lease, storage::Batches ba
   // While the records were read they may have been acknowledged, deleted or given up.
   const auto now = queue_.next_run(now_ms(), run.count, readable_end());
   if (found->empty() || !now || now->first != found->first) return serve_again(std::move(lease));
-  if (lease.call.queue.busy && queue_.at_last_attempt(now->first)) return serve_again(std::move(lease));
+  if (verb.busy && queue_.at_last_attempt(now->first)) return serve_again(std::move(lease));
   run = {.first = found->first, .count = std::min(now->count, static_cast<std::uint32_t>(found->next - found->first))};
-  const std::int64_t until = now_ms() + lease.call.queue.visible_ms.value_or(queue_.settings().lease_ms);
+  const std::int64_t until = now_ms() + verb.visible_ms.value_or(queue_.settings().lease_ms);
   GroupResponse response{.first = run.first,
                          .next = run.first + run.count,
                          .end = readable_end(),
                          .batches = std::move(batches),
-                         .attempts = queue_.grant(run, until, {}, lease.call.queue.busy)};
+                         .attempts = queue_.grant(run, until, {}, verb.busy)};
   group_.context().call_at(time_of(until));
   lease.done(std::move(response));
 }
@@ -244,7 +247,8 @@ void WorkGroup::grant(WorkQueue::Run run, PendingRead lease, storage::Batches ba
 void WorkGroup::acquire(PendingRead lease, const storage::Batches& batches, bool from_cache) {
   const Offset before = queue_.offset();
   GroupResponse response{.end = readable_end(), .lease_ms = queue_.settings().lease_ms};
-  const Status acquired = acquire_records(queue_, batches, lease.call, now_ms(), response);
+  const Status acquired =
+      acquire_records(queue_, batches, std::get<verbs::Acquire>(lease.call.verb), now_ms(), response);
   if (queue_.offset() != before) group_.on_moved();
   if (!acquired) return lease.done(fail(acquired.error()));
   if (!from_cache) group_.cursor().kept().keep(batches, response.next);
@@ -253,8 +257,8 @@ void WorkGroup::acquire(PendingRead lease, const storage::Batches& batches, bool
   lease.done(std::move(response));
 }
 
-void WorkGroup::acknowledge(const ShareArguments& share, GroupDone done) {
-  if (const Status applied = apply_acknowledgements(queue_, share, now_ms()); !applied) {
+void WorkGroup::acknowledge(const verbs::Acknowledge& verb, GroupDone done) {
+  if (const Status applied = apply_acknowledgements(queue_, verb, now_ms()); !applied) {
     return done(fail(applied.error()));
   }
   const std::uint32_t lease_ms = queue_.settings().lease_ms;
@@ -273,10 +277,8 @@ void WorkGroup::release(metadata::LeaseHolder holder, GroupDone done) {
   on_leases_ended(std::move(done));
 }
 
-Result<GroupResponse> WorkGroup::change_turn(const GroupCall& call) {
-  if (call.verb == GroupCall::Verb::kEndTurn) {
-    turns_.end(call.share.holder);
-  } else if (!turns_.take(call.share.holder, group_.context().loop.now())) {
+Result<GroupResponse> WorkGroup::take_turn(metadata::LeaseHolder holder) {
+  if (!turns_.take(holder, group_.context().loop.now())) {
     return fail(ErrorCode::kConflict, "the member has a last attempt from another session");
   }
   return GroupResponse();
@@ -315,18 +317,18 @@ void WorkGroup::acknowledge(const std::vector<protocol::OffsetSpan>& records, Gr
   group_.wake();
 }
 
-void WorkGroup::give_up(const protocol::QueueArguments& lease, GroupDone done) {
-  const std::int64_t due = now_ms() + lease.delay_ms.value_or(queue_.settings().retry_delay_ms);
-  if (!queue_.nack(Offset(lease.spans.front().first), lease.attempts, due)) {
+void WorkGroup::give_up(const verbs::Nack& nack, GroupDone done) {
+  const std::int64_t due = now_ms() + nack.delay_ms.value_or(queue_.settings().retry_delay_ms);
+  if (!queue_.nack(nack.offset, nack.attempt, due)) {
     return done(fail(ErrorCode::kConflict, "the record is not on lease, or with another worker by now"));
   }
   group_.context().call_at(time_of(due));
   on_leases_ended(std::move(done));
 }
 
-void WorkGroup::extend(const protocol::QueueArguments& lease, GroupDone done) {
-  const std::int64_t until = now_ms() + lease.visible_ms.value_or(queue_.settings().lease_ms);
-  if (!queue_.extend(Offset(lease.spans.front().first), lease.attempts, until)) {
+void WorkGroup::extend(const verbs::Extend& extension, GroupDone done) {
+  const std::int64_t until = now_ms() + extension.visible_ms.value_or(queue_.settings().lease_ms);
+  if (!queue_.extend(extension.offset, extension.attempt, until)) {
     return done(fail(ErrorCode::kConflict, "the record is not on lease, or with another worker by now"));
   }
   group_.context().call_at(time_of(until));

@@ -32,16 +32,17 @@ class WorkGroup {
 
   // REQUIRES: the group is usable.
   void configure(const protocol::QueueArguments& change, GroupDone done);
-  void lease(const GroupCall& call, GroupDone done);
+  void lease(const GroupCall& call, GroupDone done);  ///< Lease, Acquire or Watch
   void acknowledge(const std::vector<protocol::OffsetSpan>& records, GroupDone done);
-  void give_up(const protocol::QueueArguments& lease, GroupDone done);
-  void extend(const protocol::QueueArguments& lease, GroupDone done);
+  void give_up(const verbs::Nack& nack, GroupDone done);
+  void extend(const verbs::Extend& extension, GroupDone done);
   /// `is_new`: the queue gets Kafka's default settings, or in an added partition the settings of the topic's first
   /// partition. `user` becomes its subscriber; it may be null.
   void share(bool is_new, const Principal* user, GroupDone done);
-  void acknowledge(const ShareArguments& share, GroupDone done);
+  void acknowledge(const verbs::Acknowledge& verb, GroupDone done);
   void release(metadata::LeaseHolder holder, GroupDone done);
-  Result<GroupResponse> change_turn(const GroupCall& call);
+  Result<GroupResponse> take_turn(metadata::LeaseHolder holder);
+  void end_turn(metadata::LeaseHolder holder) { turns_.end(holder); }
   /// Applies the configs that the queue's share group has now.
   void follow_configs();
 

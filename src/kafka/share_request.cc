@@ -19,7 +19,7 @@ namespace walrus::kafka {
 namespace {
 
 using cursors::Acknowledgement;
-using QueueVerb = cursors::GroupCall::Verb;
+namespace verbs = cursors::verbs;
 
 constexpr std::size_t kPartitionsAtOnce = 8;  // they divide the records and bytes of a fetch
 /// How long a fetch waits while its member has to finish records first. Acknowledgements queue behind the fetch.
@@ -151,8 +151,7 @@ void ShareRequest::acknowledge(const Key& key, const AcknowledgedPartition& requ
 io::Flow<> ShareRequest::write_acknowledgements(std::string partition, std::vector<Acknowledgement> acknowledgements,
                                                 std::vector<ShareDeliveries::Range> renewed, ShareOutcome& outcome) {
   const QueueResult result = co_await call(
-      std::move(partition), {.verb = QueueVerb::kAcknowledge,
-                             .share = {.holder = session_->holder(), .acknowledgements = std::move(acknowledgements)}});
+      std::move(partition), {.verb = verbs::Acknowledge{session_->holder(), std::move(acknowledgements)}});
   if (!result) co_return refuse(outcome, acknowledge_error(result.error().code), result.error().message());
   const io::TimePoint until = context_.loop.now() + std::chrono::milliseconds(result->lease_ms);
   for (const ShareDeliveries::Range& range : renewed) session_->deliveries().renew(range, until);
@@ -161,8 +160,7 @@ io::Flow<> ShareRequest::write_acknowledgements(std::string partition, std::vect
 io::Flow<> ShareRequest::finish_writes() {
   co_await writes_.await_empty();
   if (!closes_) co_return;
-  const cursors::GroupCall release{.verb = QueueVerb::kRelease,
-                                   .share = {.holder = {.member = session_->holder().member}}};
+  const cursors::GroupCall release{.verb = verbs::Release{{.member = session_->holder().member}}};
   // A lease that is not released runs out.
   for (const std::string& partition : session_->leased_partitions()) {
     writes_.start(io::then(call(partition, release), [](const QueueResult&) {}));
@@ -258,12 +256,12 @@ io::Flow<> ShareRequest::acquire(Key key, std::size_t parts, bool busy) {
   const FoundPartition partition = find(key);
   if (!partition) co_return fail_fetch(key, partition.error);
   if (!co_await open_queue(key, *partition)) co_return;
-  const cursors::GroupCall request{.verb = QueueVerb::kAcquire,
-                                   .records = static_cast<std::uint32_t>(max_records_ / parts),
-                                   .bytes = static_cast<std::uint32_t>(std::max<std::size_t>(max_bytes_ / parts, 1)),
-                                   .queue = {.busy = busy},
-                                   .share = {.holder = session_->holder(), .whole_batches = whole_batches_}};
-  const QueueResult result = co_await call(partition->name, request);
+  const verbs::Acquire verb{.holder = session_->holder(),
+                            .max_records = static_cast<std::uint32_t>(max_records_ / parts),
+                            .max_bytes = static_cast<std::uint32_t>(std::max<std::size_t>(max_bytes_ / parts, 1)),
+                            .whole_batches = whole_batches_,
+                            .busy = busy};
+  const QueueResult result = co_await call(partition->name, {.verb = verb});
   if (!result) co_return fail_fetch(key, result.error());
   add_acquired(key, *partition, *result);
 }
@@ -288,8 +286,8 @@ io::Flow<bool> ShareRequest::open_queue(const Key& key, const metadata::Partitio
     fail_fetch(key, start.error());
     co_return false;
   }
-  const QueueResult opened = co_await call(
-      partition.name, {.verb = QueueVerb::kShare, .queue = {.user = std::make_shared<const Principal>(user)}}, *start);
+  const QueueResult opened =
+      co_await call(partition.name, {.verb = verbs::Share{.user = std::make_shared<const Principal>(user)}}, *start);
   if (!opened) fail_fetch(key, opened.error());
   co_return opened.has_value();
 }

@@ -78,8 +78,7 @@ std::vector<ShareSession::Key> ShareSession::next_ready(std::size_t max) {
 void ShareSession::watch(const Key& key, const std::string& partition) {
   ready_.erase(key);
   if (!contains(key) || !watched_.insert(key).second) return;
-  call_queue(context_, partition,
-             {.verb = cursors::GroupCall::Verb::kWatch, .group = group(), .wait = limits::kGroupReadTurn},
+  call_queue(context_, partition, {.verb = cursors::verbs::Watch{}, .group = group(), .wait = limits::kGroupReadTurn},
              [weak = weak_from_this(), key, partition](const Result<cursors::GroupResponse>& watched) {
                const auto self = weak.lock();
                if (!self) return;
@@ -116,9 +115,7 @@ void ShareSession::release_leases() {
   if (context_.reader.is_stopping()) return;
   for (const std::string& partition : std::exchange(leased_, {})) {
     // If this fails, the leases run out.
-    call_queue(context_, partition,
-               {.verb = cursors::GroupCall::Verb::kRelease, .group = group(), .share = {.holder = holder_}},
-               [](const auto&) {});
+    call_queue(context_, partition, {.verb = cursors::verbs::Release{holder_}, .group = group()}, [](const auto&) {});
   }
 }
 

@@ -14,8 +14,7 @@ void ShareTurn::take(std::function<void(bool)> done) {
   partition_ = partitions.size() > 1 ? partitions.front()->name : std::string();
   if (partition_.empty()) return context_.loop.post([done = std::move(done)] { done(true); });
   call_queue(
-      context_, partition_,
-      {.verb = cursors::GroupCall::Verb::kTakeTurn, .group = group_, .share = {.holder = holder_}},
+      context_, partition_, {.verb = cursors::verbs::TakeTurn{holder_}, .group = group_},
       [done = std::move(done)](const auto& taken) { done(taken || taken.error().code != ErrorCode::kConflict); });
 }
 
@@ -23,9 +22,7 @@ void ShareTurn::keep_while(std::function<bool()> needed) {
   if (partition_.empty()) return;
   renewal_ = context_.loop.after(cursors::kTurnTime / 5, [this, needed = std::move(needed)] {
     if (!needed()) return;
-    call_queue(context_, partition_,
-               {.verb = cursors::GroupCall::Verb::kTakeTurn, .group = group_, .share = {.holder = holder_}},
-               [](const auto&) {});
+    call_queue(context_, partition_, {.verb = cursors::verbs::TakeTurn{holder_}, .group = group_}, [](const auto&) {});
     keep_while(needed);
   });
 }
@@ -33,8 +30,7 @@ void ShareTurn::keep_while(std::function<bool()> needed) {
 void ShareTurn::end() {
   renewal_.cancel();
   if (partition_.empty()) return;
-  call_queue(context_, std::exchange(partition_, {}),
-             {.verb = cursors::GroupCall::Verb::kEndTurn, .group = group_, .share = {.holder = holder_}},
+  call_queue(context_, std::exchange(partition_, {}), {.verb = cursors::verbs::EndTurn{holder_}, .group = group_},
              [](const auto&) {});
 }
 

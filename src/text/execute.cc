@@ -18,7 +18,7 @@ namespace walrus::text {
 namespace {
 
 using protocol::Verb;
-using GroupVerb = cursors::GroupCall::Verb;
+namespace verbs = cursors::verbs;
 
 /// Where the reply to one request goes.
 struct ReplyTo {
@@ -116,38 +116,53 @@ Result<ReadReply> group_read_reply(protocol::ReadBounds bounds, const cursors::G
   return reply;
 }
 
-void reply_for_group(broker::Broker& broker, std::string_view partition, GroupVerb verb,
-                     const protocol::ReadBounds& bounds, const cursors::GroupResponse& response, const ReplyTo& to) {
-  if (verb == GroupVerb::kCommit) return to(std::to_string(response.first.value()));
-  if (verb != GroupVerb::kRead && verb != GroupVerb::kLease) return to.send({});
-  const Result<ReadReply> reply = verb == GroupVerb::kRead
-                                      ? group_read_reply(bounds, response)
-                                      : lease_reply(response.first, response.attempts, bounds.nulls,
-                                                    {.batches = response.batches, .end = response.end});
+void reply_for_group(broker::Broker& broker, std::string_view partition, Verb verb, const protocol::ReadBounds& bounds,
+                     const cursors::GroupResponse& response, const ReplyTo& to) {
+  if (verb == Verb::kCommit) return to(std::to_string(response.first.value()));
+  if (verb != Verb::kRead && verb != Verb::kLease) return to.send({});
+  const Result<ReadReply> reply = verb == Verb::kRead ? group_read_reply(bounds, response)
+                                                      : lease_reply(response.first, response.attempts, bounds.nulls,
+                                                                    {.batches = response.batches, .end = response.end});
   count_read(broker, partition, reply);
   to.send_records(reply);
 }
 
-void group(broker::Broker& broker, GroupVerb verb, const protocol::Request& request, const ReplyTo& to) {
+/// For READ, COMMIT and the verbs of work queues.
+cursors::GroupVerb group_verb_of(const protocol::Request& request, const protocol::GroupArguments& group,
+                                 protocol::QueueArguments queue) {
+  switch (request.verb) {
+    case Verb::kRead:
+      return verbs::Read{group.bounds.records, group.bounds.bytes, group.advance};
+    case Verb::kCommit:
+      return verbs::Commit{Offset(group.position.value)};
+    case Verb::kLease:
+      return verbs::lease(queue);
+    case Verb::kAck:
+      return verbs::Ack{std::move(queue.spans)};
+    case Verb::kNack:
+      return verbs::nack(queue);
+    case Verb::kExtend:
+      return verbs::extend(queue);
+    default:
+      if (queue.off) return verbs::EndQueue{};
+      return verbs::ConfigureQueue{std::move(queue)};
+  }
+}
+
+void group(broker::Broker& broker, const protocol::Request& request, const ReplyTo& to) {
   const auto arguments = request.get<protocol::GroupArguments>();
   auto queue = request.get<protocol::QueueArguments>();
-  const bool lease = verb == GroupVerb::kLease;
+  const bool lease = request.verb == Verb::kLease;
   const protocol::ReadBounds bounds = lease ? queue.bounds : arguments.bounds;
-  broker.group(request.topic, {.call = {.verb = queue.off ? GroupVerb::kEndQueue : verb,
-                                        .group = std::string(request.name),
-                                        .offset = Offset(arguments.position.value),
-                                        .records = bounds.records,
-                                        .bytes = bounds.bytes,
-                                        .advance = arguments.advance,
-                                        .wait = std::chrono::milliseconds(lease ? queue.wait_ms : arguments.wait_ms),
-                                        .queue = std::move(queue)},
-                               .position = arguments.position,
-                               .requester = to.sink,
-                               .done = [&broker, partition = std::string(request.topic), verb, bounds,
-                                        to](const Result<cursors::GroupResponse>& response) {
-                                 if (!response) return to.refuse(response.error());
-                                 reply_for_group(broker, partition, verb, bounds, *response, to);
-                               }});
+  const std::chrono::milliseconds wait(lease ? queue.wait_ms : arguments.wait_ms);
+  auto done = [&broker, partition = std::string(request.topic), verb = request.verb, bounds,
+               to](const Result<cursors::GroupResponse>& response) {
+    if (!response) return to.refuse(response.error());
+    reply_for_group(broker, partition, verb, bounds, *response, to);
+  };
+  cursors::GroupCall call{
+      .verb = group_verb_of(request, arguments, std::move(queue)), .group = std::string(request.name), .wait = wait};
+  broker.group(request.topic, {.call = std::move(call), .requester = to.sink, .done = std::move(done)});
 }
 
 /// Runs `call(owner, partition, done)` on the shard of the partition, and gives the result here, where the client is
@@ -181,7 +196,7 @@ TextFlow report_state(broker::Broker& broker, const admin::Call& call, std::stri
 }
 
 TextFlow list_groups(broker::Broker& broker, const admin::Call& call, std::string_view partition) {
-  WALRUS_CO_ASSIGN(cursors::GroupResponse response, co_await call_group(broker, partition, {.verb = GroupVerb::kList}));
+  WALRUS_CO_ASSIGN(cursors::GroupResponse response, co_await call_group(broker, partition, {.verb = verbs::List{}}));
   std::erase_if(response.groups, [&](const cursors::GroupRow& row) { return !call.may_see_group(row.name); });
   co_return cursors::group_list_json(response.groups);
 }
@@ -190,9 +205,8 @@ TextFlow list_groups(broker::Broker& broker, const admin::Call& call, std::strin
 TextFlow move_group(broker::Broker& broker, const admin::Call& call, const protocol::Request& request) {
   const bool seeks = request.verb == Verb::kSeek;
   const protocol::Position position = request.get<protocol::GroupArguments>().position;
-  const cursors::GroupCall change{.verb = seeks ? GroupVerb::kSeek : GroupVerb::kForget,
-                                  .group = std::string(request.name),
-                                  .offset = Offset(position.value)};
+  cursors::GroupCall change{.verb = verbs::Forget{}, .group = std::string(request.name)};
+  if (seeks) change.verb = verbs::Seek{Offset(position.value)};
   WALRUS_CO_ASSIGN(const cursors::GroupResponse response,
                    call.audited(co_await call_group(broker, request.topic, change, position)));
   co_return seeks ? std::to_string(response.first.value()) : std::string();
@@ -244,19 +258,13 @@ void execute_with_callback(broker::Broker& broker, const protocol::Request& requ
     case Verb::kFetch:
       return fetch(broker, request.topic, request.get<protocol::FetchArguments>(), to);
     case Verb::kRead:
-      return group(broker, GroupVerb::kRead, request, to);
     case Verb::kCommit:
-      return group(broker, GroupVerb::kCommit, request, to);
     case Verb::kQueue:
-      return group(broker, GroupVerb::kQueue, request, to);
     case Verb::kLease:
-      return group(broker, GroupVerb::kLease, request, to);
     case Verb::kAck:
-      return group(broker, GroupVerb::kAck, request, to);
     case Verb::kNack:
-      return group(broker, GroupVerb::kNack, request, to);
     case Verb::kExtend:
-      return group(broker, GroupVerb::kExtend, request, to);
+      return group(broker, request, to);
     default:
       return start_flow(broker, request, to);
   }

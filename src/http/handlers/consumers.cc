@@ -14,6 +14,7 @@ namespace walrus::http {
 namespace {
 
 using Call = cursors::GroupCall;
+namespace verbs = cursors::verbs;
 
 io::Flow<Result<cursors::GroupResponse>> call_group(Exchange& exchange, Call call, std::uint32_t* index = nullptr) {
   WALRUS_CO_ASSIGN(const metadata::PartitionPtr partition, co_await chosen_partition(exchange));
@@ -51,12 +52,12 @@ Handled deliver(Exchange& exchange, Call call) {
 
 using ParseQueueArguments = Result<protocol::QueueArguments> (*)(std::string_view);
 
-Handled change_lease(Exchange& exchange, Call::Verb verb, ParseQueueArguments parse) {
+Handled change_lease(Exchange& exchange, ParseQueueArguments parse, auto make_verb) {
   WALRUS_CO_ASSIGN(const std::string offset, exchange.parameters.required("offset"));
   WALRUS_CO_TRY(protocol::parse_offset(offset));
   WALRUS_CO_ASSIGN(const std::string options, exchange.parameters.as_options("try delay visible"));
   WALRUS_CO_ASSIGN(const protocol::QueueArguments arguments, parse(offset + options));
-  WALRUS_CO_TRY(co_await call_group(exchange, {.verb = verb, .queue = arguments}));
+  WALRUS_CO_TRY(co_await call_group(exchange, {.verb = make_verb(arguments)}));
   co_return no_content();
 }
 
@@ -65,44 +66,40 @@ Handled change_lease(Exchange& exchange, Call::Verb verb, ParseQueueArguments pa
 Handled read_in_group(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const std::string options, exchange.parameters.as_options("max bytes wait commit"));
   WALRUS_CO_ASSIGN(const protocol::GroupArguments arguments, protocol::parse_read_arguments(options));
-  co_return co_await deliver(exchange, {.verb = Call::Verb::kRead,
-                                        .records = std::min(arguments.bounds.records, limits::kMaxHttpRecords),
-                                        .bytes = arguments.bounds.bytes,
-                                        .advance = arguments.advance,
-                                        .wait = std::chrono::milliseconds(arguments.wait_ms)});
+  const verbs::Read read{.max_records = std::min(arguments.bounds.records, limits::kMaxHttpRecords),
+                         .max_bytes = arguments.bounds.bytes,
+                         .advance = arguments.advance};
+  co_return co_await deliver(exchange, {.verb = read, .wait = std::chrono::milliseconds(arguments.wait_ms)});
 }
 
 Handled commit_position(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const std::string text, exchange.parameters.required("offset"));
   WALRUS_CO_ASSIGN(const Offset offset, protocol::parse_offset(text));
   WALRUS_CO_ASSIGN(const cursors::GroupResponse response,
-                   co_await call_group(exchange, {.verb = Call::Verb::kCommit, .offset = offset}));
+                   co_await call_group(exchange, {.verb = verbs::Commit{offset}}));
   co_return json_response({{"offset", response.first.value()}});
 }
 
 Handled lease_records(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const std::string options, exchange.parameters.as_options("max bytes wait visible busy"));
   WALRUS_CO_ASSIGN(const protocol::QueueArguments arguments, protocol::parse_lease_arguments(options));
-  co_return co_await deliver(exchange, {.verb = Call::Verb::kLease,
-                                        .records = arguments.bounds.records,
-                                        .bytes = arguments.bounds.bytes,
-                                        .wait = std::chrono::milliseconds(arguments.wait_ms),
-                                        .queue = arguments});
+  co_return co_await deliver(exchange,
+                             {.verb = verbs::lease(arguments), .wait = std::chrono::milliseconds(arguments.wait_ms)});
 }
 
 Handled acknowledge(Exchange& exchange) {
   WALRUS_CO_ASSIGN(std::string offsets, exchange.parameters.required("offsets"));
   std::ranges::replace(offsets, ',', ' ');
   WALRUS_CO_ASSIGN(const protocol::QueueArguments arguments, protocol::parse_ack_arguments(offsets));
-  WALRUS_CO_TRY(co_await call_group(exchange, {.verb = Call::Verb::kAck, .queue = arguments}));
+  WALRUS_CO_TRY(co_await call_group(exchange, {.verb = verbs::Ack{arguments.spans}}));
   co_return no_content();
 }
 
 Handled give_up_lease(Exchange& exchange) {
-  return change_lease(exchange, Call::Verb::kNack, protocol::parse_nack_arguments);
+  return change_lease(exchange, protocol::parse_nack_arguments, verbs::nack);
 }
 Handled extend_lease(Exchange& exchange) {
-  return change_lease(exchange, Call::Verb::kExtend, protocol::parse_extend_arguments);
+  return change_lease(exchange, protocol::parse_extend_arguments, verbs::extend);
 }
 
 }  // namespace walrus::http

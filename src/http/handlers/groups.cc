@@ -18,7 +18,7 @@
 namespace walrus::http {
 namespace {
 
-using GroupVerb = cursors::GroupCall::Verb;
+namespace verbs = cursors::verbs;
 
 constexpr std::size_t kShownFailures = 100;
 constexpr std::size_t kListingsAtOnce = 64;
@@ -45,8 +45,7 @@ io::Flow<Standings> find_standings(Exchange& exchange, const Partitions& partiti
   Standings found;
   for (std::size_t first = 0; first < partitions.size(); first += kListingsAtOnce) {
     const auto some = Page{.skip = first, .max = kListingsAtOnce}.in(partitions);
-    const auto listings =
-        co_await call_groups(exchange, Partitions(some.begin(), some.end()), {.verb = GroupVerb::kList});
+    const auto listings = co_await call_groups(exchange, Partitions(some.begin(), some.end()), {.verb = verbs::List{}});
     for (std::size_t i = 0; i < some.size(); ++i) {
       if (!listings[i]) {
         found.unanswered.push_back(some[i]->index);
@@ -225,7 +224,7 @@ Handled configure_queue(Exchange& exchange) {
     WALRUS_CO_TRY(exchange.call().authorize(access::Action::kWriteDeadLetters, dead));
   }
   WALRUS_CO_ASSIGN(const Partitions partitions, co_await chosen_partitions(exchange));
-  co_return co_await change_groups(exchange, partitions, {.verb = GroupVerb::kQueue, .queue = arguments});
+  co_return co_await change_groups(exchange, partitions, {.verb = verbs::ConfigureQueue{arguments}});
 }
 
 Handled delete_group(Exchange& exchange) {
@@ -233,7 +232,7 @@ Handled delete_group(Exchange& exchange) {
   const Standings standings = co_await find_standings(exchange, partitions);
   if (standings.error) co_return fail(*standings.error);
   if (standings.known.empty()) co_return no_such_group();
-  co_return co_await change_groups(exchange, partitions_of(standings.known), {.verb = GroupVerb::kForget});
+  co_return co_await change_groups(exchange, partitions_of(standings.known), {.verb = verbs::Forget{}});
 }
 
 Handled seek_group(Exchange& exchange) {
@@ -254,7 +253,7 @@ Handled seek_group(Exchange& exchange) {
   std::optional<AuditAtEnd> audit;
   if (!dry_run) {
     audit.emplace(exchange.call());
-    results = co_await call_groups(exchange, partitions, {.verb = GroupVerb::kSeek}, targets);
+    results = co_await call_groups(exchange, partitions, {.verb = verbs::Seek{}}, targets);
   }
   PartitionOutcomes outcomes;
   std::uint64_t again = 0;

@@ -128,7 +128,7 @@ io::Flow<Result<std::vector<Offset>>> resolve_parameter(Exchange& exchange, cons
 io::Flow<std::vector<Result<cursors::GroupResponse>>> call_groups(Exchange& exchange, const Partitions& partitions,
                                                                   cursors::GroupCall call,
                                                                   std::vector<Offset> offsets) {
-  if (call.verb != cursors::GroupCall::Verb::kList) call.group = exchange.name;
+  if (!call.is<cursors::verbs::List>()) call.group = exchange.name;
   const auto requester = exchange.channel.requester();
   co_return co_await io::gather<Result<cursors::GroupResponse>>(partitions.size(), [&](std::size_t i, auto done) {
     if (!protocol::can_be_named(exchange.name)) {
@@ -137,8 +137,7 @@ io::Flow<std::vector<Result<cursors::GroupResponse>>> call_groups(Exchange& exch
     }
     broker::GroupRequest request{
         .call = call, .requester = requester, .done = io::on_loop(exchange.context.loop, done)};
-    if (!offsets.empty()) request.call.offset = offsets[i];
-    request.position.value = request.call.offset.value();
+    if (!offsets.empty()) request.call.set_position(offsets[i]);
     exchange.context.shards.post_to_owner(
         partitions[i]->name, [partition = partitions[i], request = std::move(request)](broker::Broker& broker) mutable {
           broker.group(partition->name, std::move(request));

@@ -38,7 +38,7 @@ io::Flow<Result<std::vector<Offset>>> resolve(Exchange& exchange, const Partitio
 io::Flow<Result<std::vector<Offset>>> resolve_parameter(Exchange& exchange, const Partitions& partitions,
                                                         std::string name);
 
-/// Sends `call` to the path's group in each partition. `offsets`, if given, has the call's offset for each partition.
+/// Sends `call` to the path's group in each partition. `offsets`, if given, has a Seek's offset for each partition.
 io::Flow<std::vector<Result<cursors::GroupResponse>>> call_groups(Exchange& exchange, const Partitions& partitions,
                                                                   cursors::GroupCall call,
                                                                   std::vector<Offset> offsets = {});

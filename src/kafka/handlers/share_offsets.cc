@@ -18,7 +18,6 @@ using consumer_groups::Coordinator;
 using consumer_groups::GroupError;
 using metadata::Operation;
 using DescribedShareGroup = DescribeShareGroupOffsetsResponse::Group;
-using QueueVerb = cursors::GroupCall::Verb;
 
 /// What the coordinator knows of a share group, with a view that has all acknowledgements so far.
 struct ShareGroupState {
@@ -52,7 +51,8 @@ io::Flow<KafkaError> forget_queues(const Context& context, const std::string& gr
     if (!result && result.error().code != ErrorCode::kTopicNotFound) error = KafkaError::kCoordinatorNotAvailable;
   };
   co_await io::for_each(context.loop, partitions.size(), std::to_underlying(Concurrency::kChanges), [&](std::size_t i) {
-    return io::then(await_queue(context, partitions[i]->name, {.verb = QueueVerb::kForget, .group = group}), note);
+    return io::then(await_queue(context, partitions[i]->name, {.verb = cursors::verbs::Forget{}, .group = group}),
+                    note);
   });
   co_return error;
 }
@@ -110,12 +110,12 @@ io::Flow<> move_queue(const Context& context, const Caller& caller, std::string_
                       metadata::PartitionPtr partition, std::int64_t offset,
                       AlterShareGroupOffsetsResponse::Partition& part) {
   if (part.error != KafkaError::kNone) co_return;
-  cursors::GroupCall call{
-      .verb = QueueVerb::kShare, .group = std::string(group), .offset = Offset(static_cast<std::uint64_t>(offset))};
-  if (caller.user) call.queue.user = std::make_shared<const Principal>(caller.user->principal());
+  const Offset start(static_cast<std::uint64_t>(offset));
+  const auto user = caller.user ? std::make_shared<const Principal>(caller.user->principal()) : nullptr;
+  cursors::GroupCall call{.verb = cursors::verbs::Share{start, user}, .group = std::string(group)};
   const auto opened = co_await await_queue(context, partition->name, call);
   if (!opened) co_return refuse(part, opened.error());
-  call.verb = QueueVerb::kSeek;
+  call.verb = cursors::verbs::Seek{start};
   const auto moved = co_await await_queue(context, partition->name, call);
   if (!moved) refuse(part, moved.error());
 }

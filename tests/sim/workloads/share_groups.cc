@@ -24,7 +24,6 @@ class ShareGroupsWorkload : public PollingClients {
   void count(ChaosReport& report) const override { report.delivered += accepted_.size(); }
 
  private:
-  using Verb = cursors::GroupCall::Verb;
   using Type = cursors::Acknowledgement::Type;
 
   static constexpr const char* kQueue = "queue";
@@ -43,32 +42,35 @@ class ShareGroupsWorkload : public PollingClients {
 
   io::Duration pause_when_healed() const override { return drained_ ? 500ms : 100ms; }
 
-  cursors::GroupCall next_call(Worker& worker, std::uint64_t member) {
+  cursors::GroupVerb next_verb(Worker& worker, std::uint64_t member) {
+    namespace verbs = cursors::verbs;
     // Without a limit of attempts, only an acknowledgement makes a record done.
-    if (!has_queue_) return {.verb = Verb::kQueue, .group = kQueue, .queue = {.visible_ms = 2'000}};
-    cursors::GroupCall call{.verb = Verb::kAcquire,
-                            .group = kQueue,
-                            .records = healed_ ? 50U : 4U,
-                            .bytes = 10'000,
-                            .share = {.holder = {member, 1}, .whole_batches = below(2) == 0}};
-    if (!worker.leased.empty()) call.verb = mishap(10) ? Verb::kRelease : Verb::kAcknowledge;
-    for (const cursors::AcquiredRange& range : std::exchange(worker.leased, {})) {
-      for (Offset record = range.first; record <= range.last && call.verb == Verb::kAcknowledge; record += 1) {
+    if (!has_queue_) return verbs::ConfigureQueue{{.visible_ms = 2'000}};
+    const metadata::LeaseHolder holder{member, 1};
+    const bool whole_batches = below(2) == 0;
+    const std::vector<cursors::AcquiredRange> leased = std::exchange(worker.leased, {});
+    if (leased.empty()) return verbs::Acquire{holder, healed_ ? 50U : 4U, 10'000, whole_batches};
+    if (mishap(10)) return verbs::Release{holder};
+    verbs::Acknowledge verb{holder};
+    for (const cursors::AcquiredRange& range : leased) {
+      for (Offset record = range.first; record <= range.last; record += 1) {
         const Type type = mishap(5) ? Type::kRelease : mishap(8) ? Type::kRenew : Type::kAccept;
-        call.share.acknowledgements.push_back({record, record, type});
+        verb.acknowledgements.push_back({record, record, type});
         if (type == Type::kAccept) accepted_.insert(record);
       }
     }
-    return call;
+    return verb;
   }
 
   void work(Worker& worker, std::uint64_t member, SimNode& node) {
-    const cursors::GroupCall call = next_call(worker, member);
+    const cursors::GroupCall call{.verb = next_verb(worker, member), .group = kQueue};
     const auto take = [this, &worker, call, sent = now()](const Result<cursors::GroupResponse>& response) {
       if (!response) return;
       has_queue_ = true;
-      for (const cursors::Acknowledgement& one : call.share.acknowledgements) {
-        if (one.type == Type::kAccept) confirmed_.emplace(one.first, now());
+      if (const auto* verb = call.as<cursors::verbs::Acknowledge>()) {
+        for (const cursors::Acknowledgement& one : verb->acknowledgements) {
+          if (one.type == Type::kAccept) confirmed_.emplace(one.first, now());
+        }
       }
       worker.leased = response->acquired;
       drained_ = worker.leased.empty() && response->end > Offset(0) && response->first == response->end;

@@ -64,14 +64,62 @@ TEST(GroupCall, OneRecordOutOfManyBatchesTravelsAlone) {
 TEST(GroupCall, TheUserAndWhatConcernsLastAttemptsReachTheOtherNode) {
   const auto user = std::make_shared<const Principal>("ann", "::1", "CN=ann", true);
   peer::Group message;
-  write_call({.verb = GroupCall::Verb::kEndTurn, .queue = {.busy = true, .user = user}}, message);
-  const auto call = read_call(message);
-  ASSERT_TRUE(call && call->queue.user);
-  EXPECT_EQ(*call->queue.user, *user);
-  EXPECT_TRUE(call->queue.busy);
+  write_call({.verb = verbs::Acquire{.max_records = 1, .max_bytes = 1, .busy = true}}, message);
+  EXPECT_TRUE(std::get<verbs::Acquire>(read_call(message).value().verb).busy);
+  write_call({.verb = verbs::Share{.user = user}}, message);
+  const auto share = std::get<verbs::Share>(read_call(message).value().verb);
+  ASSERT_TRUE(share.user);
+  EXPECT_EQ(*share.user, *user);
   EXPECT_TRUE(group_response_from(group_reply({.last_attempt = true})).value().last_attempt);
   message.set_user("\xff");
   EXPECT_FALSE(read_call(message));
+}
+
+/// Nodes of released versions read these numbers and fields.
+TEST(GroupCall, EachVerbKeepsItsMessage) {
+  constexpr metadata::LeaseHolder kHolder{.member = 7, .session = 8};
+  const Offset five(5);
+  const std::vector<std::pair<GroupVerb, std::string>> messages = {
+      {verbs::Read{2, 3, true}, "verb: 1 records: 2 bytes: 3 advance: true"},
+      {verbs::Commit{five}, "verb: 2 offset: 5"},
+      {verbs::Seek{five}, "verb: 3 offset: 5"},
+      {verbs::Forget{}, "verb: 4"},
+      {verbs::List{}, "verb: 5"},
+      {verbs::ConfigureQueue{{.visible_ms = 1, .delay_ms = 2, .max_attempts = 3, .in_flight = 4, .dead_topic = "d"}},
+       R"(verb: 6 visible_ms: 1 delay_ms: 2 max_tries: 3 in_flight: 4 dead_topic: "d")"},
+      {verbs::Lease{2, 3, 4, true}, "verb: 7 records: 2 bytes: 3 visible_ms: 4 busy: true"},
+      {verbs::Ack{{{1, 2}, {4, 4}}}, "verb: 8 spans: 1 spans: 2 spans: 4 spans: 4"},
+      {verbs::Nack{five, 2, 3}, "verb: 9 spans: 5 spans: 5 tries: 2 delay_ms: 3"},
+      {verbs::Extend{five, 2, 3}, "verb: 10 spans: 5 spans: 5 tries: 2 visible_ms: 3"},
+      {verbs::EndQueue{}, "verb: 11"},
+      {verbs::Share{five}, "verb: 12 offset: 5"},
+      {verbs::Acquire{kHolder, 2, 3, true, false},
+       "verb: 13 records: 2 bytes: 3 member: 7 session: 8 whole_batches: true"},
+      {verbs::Acknowledge{kHolder, {{five, five + 1, Acknowledgement::Type::kReject}}},
+       "verb: 14 member: 7 session: 8 acknowledgements: 5 acknowledgements: 6 acknowledgements: 3"},
+      {verbs::Release{kHolder}, "verb: 15 member: 7 session: 8"},
+      {verbs::Watch{}, "verb: 16"},
+      {verbs::TakeTurn{kHolder}, "verb: 17 member: 7 session: 8"},
+      {verbs::EndTurn{kHolder}, "verb: 18 member: 7 session: 8"}};
+  ASSERT_EQ(messages.size(), std::variant_size_v<GroupVerb>);
+  for (const auto& [verb, text] : messages) {
+    peer::Group sent;
+    write_call({.verb = verb}, sent);
+    EXPECT_EQ(sent.ShortDebugString(), text);
+    peer::Group passed_on;
+    write_call(read_call(sent).value(), passed_on);
+    EXPECT_EQ(passed_on.ShortDebugString(), text);
+  }
+}
+
+TEST(GroupCall, AnUnknownVerbAndOneWithoutItsRecordAreRefused) {
+  peer::Group message;
+  for (const std::uint32_t verb : {0U, 8U, 9U, 10U, 19U}) {
+    message.set_verb(verb);
+    const auto call = read_call(message);
+    ASSERT_FALSE(call) << verb;
+    EXPECT_EQ(call.error().code, verb == 0 || verb == 19 ? ErrorCode::kUnsupported : ErrorCode::kCorrupt);
+  }
 }
 
 TEST(GroupCall, ABatchThatIsWantedWholeTravelsAsItIs) {

@@ -46,9 +46,9 @@ class KafkaGroups : public testing::Test {
     made.set_members(members);
     apply(made);
   }
-  Result<GroupResponse> execute(GroupCall::Verb verb, Offset offset = {}) {
+  Result<GroupResponse> execute(const GroupVerb& verb) {
     std::optional<Result<GroupResponse>> answer;
-    change_kafka_group(metadata_, loop_, logs_, {.verb = verb, .group = "billing", .offset = offset},
+    change_kafka_group(metadata_, loop_, logs_, {.verb = verb, .group = "billing"},
                        [&](Result<GroupResponse> given) { answer = std::move(given); });
     EXPECT_TRUE(world_.run_until([&] { return answer.has_value(); }, std::chrono::seconds(5)));
     return *answer;
@@ -74,22 +74,22 @@ TEST_F(KafkaGroups, AreListedWithTheirMembers) {
 
 TEST_F(KafkaGroups, AreMovedWhileTheyHaveNoMembers) {
   set_members(1, 4);
-  EXPECT_EQ(execute(GroupCall::Verb::kSeek, Offset(3)).error().code, ErrorCode::kRefused);
+  EXPECT_EQ(execute(verbs::Seek{Offset(3)}).error().code, ErrorCode::kRefused);
   set_members(2, 0);
-  EXPECT_EQ(execute(GroupCall::Verb::kSeek, Offset(3))->first, Offset(3));
+  EXPECT_EQ(execute(verbs::Seek{Offset(3)})->first, Offset(3));
   EXPECT_EQ(rows()[0]["offset"], 3);
 }
 
 TEST_F(KafkaGroups, LoseTheirPositionWithForget) {
-  ASSERT_TRUE(is_for_kafka_group(*state_.view(), logs_, {.verb = GroupCall::Verb::kSeek, .group = "billing"}));
-  EXPECT_TRUE(execute(GroupCall::Verb::kForget));
-  EXPECT_FALSE(is_for_kafka_group(*state_.view(), logs_, {.verb = GroupCall::Verb::kSeek, .group = "billing"}));
+  ASSERT_TRUE(is_for_kafka_group(*state_.view(), logs_, {.verb = verbs::Seek{}, .group = "billing"}));
+  EXPECT_TRUE(execute(verbs::Forget{}));
+  EXPECT_FALSE(is_for_kafka_group(*state_.view(), logs_, {.verb = verbs::Seek{}, .group = "billing"}));
   EXPECT_TRUE(rows().empty());
 }
 
 TEST_F(KafkaGroups, AreListedWithoutAnOffsetWhileMembersSubscribe) {
   state_.raise_level();
-  ASSERT_TRUE(execute(GroupCall::Verb::kForget));
+  ASSERT_TRUE(execute(verbs::Forget{}));
   metadata::CommitOffsets::Change joined = change();
   joined.set_generation(1);
   joined.set_members(1);
@@ -103,8 +103,8 @@ TEST_F(KafkaGroups, AreListedWithoutAnOffsetWhileMembersSubscribe) {
 }
 
 TEST_F(KafkaGroups, AreNotReadWithByTextClients) {
-  EXPECT_EQ(execute(GroupCall::Verb::kRead).error().code, ErrorCode::kRefused);
-  EXPECT_EQ(execute(GroupCall::Verb::kCommit).error().code, ErrorCode::kRefused);
+  EXPECT_EQ(execute(verbs::Read{}).error().code, ErrorCode::kRefused);
+  EXPECT_EQ(execute(verbs::Commit{}).error().code, ErrorCode::kRefused);
 }
 
 }  // namespace

@@ -30,8 +30,7 @@ class ShareLeases : public testing::Test {
   Ranges acquire(std::uint64_t member, std::uint32_t records, bool whole_batches = false,
                  std::uint32_t bytes = 1 << 20) {
     GroupResponse response{.end = end_};
-    EXPECT_TRUE(acquire_records(
-        queue_, log_, {.records = records, .bytes = bytes, .share = {{member, 1}, whole_batches}}, now_ms_, response));
+    EXPECT_TRUE(acquire_records(queue_, log_, {{member, 1}, records, bytes, whole_batches}, now_ms_, response));
     return response.acquired;
   }
   bool acknowledge(std::uint64_t member, Offset first, Offset last, Acknowledgement::Type type) {
