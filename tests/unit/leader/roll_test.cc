@@ -26,7 +26,7 @@ class RollTest : public BrokerTest {
     world_.run_for(1s);
     settle();
   }
-  /// Adds records to the first segment on node 1 that its leader finds as after a restart.
+  /// Adds records to the first segment on node 1. Its leader then finds them there, as it would after a restart.
   void leave_records(const metadata::PartitionInfo& topic, int count) {
     const auto opened = node(1).store.open_segment({topic.id, SegmentId(0)}, Offset(0));
     ASSERT_TRUE(opened);

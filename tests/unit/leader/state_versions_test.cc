@@ -35,7 +35,7 @@ TEST_F(StateVersionsTest, IsTheSameOnAnotherNodeWhetherTheLeaderSendsFieldsOrThe
     node(1).transport.set_handler([&](NodeId from, const io::Message& message, io::Reply reply) {
       auto request = io::parse_header<peer::State>(message, peer::STATE).value();
       EXPECT_TRUE(request.typed());
-      request.set_typed(typed);  // an earlier version neither sets nor reads it
+      request.set_typed(typed);  // an earlier version neither sets nor reads this field
       node(1).broker.handle(from, io::make_message(peer::STATE, request),
                             [&body, reply = std::move(reply)](Result<io::Message> answer) mutable {
                               body = answer.value().body.view();

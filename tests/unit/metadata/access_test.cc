@@ -1,4 +1,4 @@
-// Users and rights in the cluster's state.
+// Users and ACLs in the cluster's state.
 #include "metadata/state/access/access.h"
 
 #include <gmock/gmock.h>
@@ -18,7 +18,7 @@ class ClusterAccess : public testing::Test {
  protected:
   Status apply(const Command& command) {
     Status status = state_.apply(++index_, command);
-    // A restored state is the same, whatever the command did.
+    // Whatever the command did, a snapshot restores to the same state.
     ClusterState restored;
     EXPECT_TRUE(restored.restore(state_.snapshot()));
     EXPECT_EQ(restored.snapshot(), state_.snapshot());
@@ -127,7 +127,7 @@ TEST_F(ClusterAccess, RefusesWhatCannotBeMeant) {
   EXPECT_EQ(apply(strange).error().code, ErrorCode::kInvalidArgument);
 }
 
-/// The same question, answered by looking at every right.
+/// The reference for the authorization check: it looks at every ACL.
 bool allowed_by_all(const Access& access, const Access::Client& client, Operation operation, Resource resource,
                     std::string_view name) {
   bool allowed = false;

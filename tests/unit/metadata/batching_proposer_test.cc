@@ -58,7 +58,7 @@ class BatchedChanges : public testing::Test {
     for (const auto& [command, done] : raft_.held) sizes.push_back(command.commit_offsets().changes_size());
     return sizes;
   }
-  /// To the oldest command, with the name of each change as its result.
+  /// Responds to the oldest command, with the name of each change as its result.
   void respond(bool lacks_one = false) {
     auto [command, done] = std::move(raft_.held.front());
     raft_.held.pop_front();

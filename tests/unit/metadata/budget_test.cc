@@ -1,4 +1,4 @@
-// What the tables take of the budget, and who is refused at its limit.
+// How much of the budget the tables use, and which commands are refused at its limit.
 #include "metadata/state/budget.h"
 
 #include <gtest/gtest.h>
@@ -26,7 +26,7 @@ class Budget : public testing::Test {
   testing_fakes::ClusterWithGroups cluster_;
 };
 
-/// They decide what is refused, so all nodes must agree on them: other figures need another metadata level.
+/// The costs decide what is refused, so all nodes must agree on them: changing them needs a new metadata level.
 TEST_F(Budget, TheCostsOfItsLevelStayAsTheyAre) {
   ASSERT_TRUE(cluster_.create_topic("logs", 2) && cluster_.roll("logs") && cluster_.commit("billing", "logs#1"));
   ASSERT_TRUE(cluster_.write_queue("mail", "logs", true) && cluster_.configure("mail", {{"a", "b"}}));

@@ -71,7 +71,7 @@ class ClusterConsumerGroups : public testing::Test {
     add(made, logs_, offset);
     return commit({made});
   }
-  /// Piece `number` of members that take `total` bytes. The first one comes with their generation.
+  /// Stores piece `number` of the encoded members, which take `total` bytes. The first piece carries their generation.
   Status store(const std::string& name, std::size_t number, const std::string& bytes, std::size_t total,
                std::uint32_t checksum = 7) {
     CommitOffsets::Change made = change(name, group(name)->epoch);
@@ -221,7 +221,7 @@ TEST_F(ClusterConsumerGroups, MembersOutliveTheirCoordinatorOnceAllTheirPiecesHa
   opened("billing");
   ASSERT_TRUE(store("billing", 0, "ab", 6));
   ASSERT_TRUE(store("billing", 2, "ef", 6));     // after a gap
-  ASSERT_TRUE(store("billing", 1, "xx", 6, 8));  // of other members
+  ASSERT_TRUE(store("billing", 1, "xx", 6, 8));  // a piece of other members: the checksum differs
   ASSERT_TRUE(store("billing", 1, "cd", 6));
   EXPECT_FALSE(group("billing")->has_stored_members());
   ASSERT_TRUE(store("billing", 2, "ef", 6));

@@ -28,7 +28,7 @@ class ClusterPartitions : public testing::Test {
     EXPECT_EQ(state.broken_invariant(), "");
     return status;
   }
-  /// It changes nothing but the version.
+  /// Expects that the command is refused, and changes nothing but the version.
   Error refused(const Command& command) {
     Snapshot before, after;
     EXPECT_TRUE(before.ParseFromString(state.snapshot()));

@@ -83,7 +83,7 @@ TEST_F(ClusterProducers, AfterTheLastEpochANameGetsAnotherId) {
 
 TEST_F(ClusterProducers, OfTooManyTheOneRegisteredLongestAgoIsRemoved) {
   for (std::size_t i = 0; i < limits::kMaxProducers; ++i) ASSERT_TRUE(hello("p" + std::to_string(i), 1));
-  ASSERT_TRUE(hello("p0", 2));  // heard of again
+  ASSERT_TRUE(hello("p0", 2));  // p0 registers again
   ASSERT_TRUE(hello("one more", 1));
   EXPECT_NE(known("p0"), nullptr);
   EXPECT_EQ(known("p1"), nullptr);
@@ -126,7 +126,7 @@ TEST_F(ClusterProducers, TheyAndTokensOutliveASnapshot) {
   EXPECT_EQ(restored.snapshot(), state.snapshot());
   EXPECT_EQ(restored.view()->find_producer("billing")->epoch, 1u);
   EXPECT_EQ(restored.view()->find_partition("logs")->token, 7u);
-  // Both go on alike.
+  // The original and the restored state apply the next command alike.
   Command again;
   again.mutable_register_producer()->set_name("billing");
   again.mutable_register_producer()->set_instance(9);

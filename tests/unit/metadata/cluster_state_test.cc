@@ -69,7 +69,7 @@ Command commit_cursor(PartitionId topic, Epoch epoch, std::uint64_t offset) {
   return command;
 }
 
-/// An exact one only up to the base of the open segment, as its proposer cannot know more here.
+/// An exact trim stops at the base of the open segment, since its proposer cannot know more here.
 Command trim(const PartitionInfo& topic, std::uint64_t before, bool exact) {
   if (exact) before = std::min(before, topic.last().base.value());
   Command command;
@@ -266,12 +266,12 @@ TEST(ClusterState, ADiskThatWasRemovedOrBelongsElsewhereIsRefused) {
   EXPECT_EQ(cluster.refused(set_node_state(1, 1, NodeState::kUp)), ErrorCode::kRefused);
   ASSERT_TRUE(cluster.apply(upsert_node(1, 50)));
   EXPECT_EQ(cluster.state.view()->find_node(NodeId(1))->state, NodeState::kUp);
-  EXPECT_EQ(cluster.refused(set_node_state(1, 1, NodeState::kDown)), ErrorCode::kConflict);  // meant the old disk
+  EXPECT_EQ(cluster.refused(set_node_state(1, 1, NodeState::kDown)), ErrorCode::kConflict);  // for the old disk
 }
 
 TEST(ClusterState, ANewDiskTakesThePlaceOfOneThatIsDownAndOnlyThen) {
   Cluster cluster(2);
-  EXPECT_EQ(cluster.refused(upsert_node(1, 50)), ErrorCode::kConflict);  // perhaps it is about to be missed
+  EXPECT_EQ(cluster.refused(upsert_node(1, 50)), ErrorCode::kConflict);  // the node is not marked down yet
   ASSERT_TRUE(cluster.apply(set_node_state(1, 1, NodeState::kDown)));
   ASSERT_TRUE(cluster.apply(upsert_node(1, 50)));
   const NodeInfo node = *cluster.state.view()->find_node(NodeId(1));
@@ -281,7 +281,7 @@ TEST(ClusterState, ANewDiskTakesThePlaceOfOneThatIsDownAndOnlyThen) {
   ASSERT_TRUE(cluster.apply(upsert_node(1, 50)));
   EXPECT_EQ(cluster.state.view()->find_node(NodeId(1))->incarnation, node.incarnation);  // the same disk
 
-  // The old disk never comes back, nor under another id, nor from a snapshot's point of view.
+  // The old disk never comes back: not under another id, and not after a restore from a snapshot.
   ASSERT_TRUE(cluster.apply(set_node_state(1, 50, NodeState::kDown)));
   EXPECT_EQ(cluster.refused(upsert_node(1, 1)), ErrorCode::kIdentityRefused);
   EXPECT_EQ(cluster.refused(upsert_node(7, 1)), ErrorCode::kIdentityRefused);

@@ -1,5 +1,5 @@
-// Topics as a whole: their options, trimming, deleting. The commands in themselves; cluster_state_test.cc applies them
-// in random sequences.
+// Topics as a whole: their options, trimming, deleting. Each command is tested alone; cluster_state_test.cc applies the
+// commands in random sequences.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -128,7 +128,7 @@ TEST_F(ClusterTopics, OptionsChangeOnlyFromWhatTheProposerSaw) {
   another.mutable_set_topic_options()->mutable_settings()->set_fsync(TopicSettings::NODE_DEFAULT);
   another.mutable_set_topic_options()->set_segment_entries(10);
   ASSERT_TRUE(apply(another));
-  EXPECT_EQ(topic()->topic->options.retention_ms, 60'000u);  // not named, so as it was
+  EXPECT_EQ(topic()->topic->options.retention_ms, 60'000u);  // not in the command, so unchanged
   EXPECT_EQ(topic()->topic->options.fsync, std::nullopt);
   EXPECT_EQ(topic()->topic->replicas_wanted, 2u);
   EXPECT_EQ(topic()->topic->segment_entries, 10u);
@@ -155,7 +155,7 @@ TEST_F(ClusterTopics, ATrimTakesWholeSealedSegmentsAndNeverMoreThanAsked) {
   ASSERT_TRUE(trim(10));  // less than before: nothing comes back
   EXPECT_THAT(kept(), ElementsAre(2, 3));
   ASSERT_TRUE(trim(1'000'000));
-  EXPECT_THAT(kept(), ElementsAre(3));  // the open one stays
+  EXPECT_THAT(kept(), ElementsAre(3));  // the open segment stays
 }
 
 TEST_F(ClusterTopics, ATrimMovesTheSharedCursorUpToWhatIsLeftAndNeverBack) {
@@ -230,8 +230,8 @@ TEST_F(ClusterTopics, NothingIsWaitedForFromADiskThatIsGone) {
   const PartitionId id = topic()->id;
   ASSERT_TRUE(remove(id));
   set_node_state(2, NodeState::kDown);
-  EXPECT_EQ(waiting_for(id), 2u);  // it will be back
-  upsert(2, 3);                    // with another disk
+  EXPECT_EQ(waiting_for(id), 2u);  // node 2 may come back
+  upsert(2, 3);                    // it comes back with another disk
   EXPECT_EQ(waiting_for(id), 1u);
   set_node_state(1, NodeState::kRemoved);
   EXPECT_THAT(state.view()->deleted_partitions(), IsEmpty());

@@ -44,7 +44,7 @@ class ClusterLevel : public testing::Test {
 
 TEST_F(ClusterLevel, RisesOnceEveryNodeKnowsItAndNeverFalls) {
   ASSERT_TRUE(state_.apply(++index_, node_that_knows(1, 2)));
-  ASSERT_TRUE(state_.apply(++index_, node_that_knows(2, 0)));  // a field that is not there
+  ASSERT_TRUE(state_.apply(++index_, node_that_knows(2, 0)));  // 0: the field is absent
   EXPECT_EQ(state_.view()->find_node(NodeId(2))->level, 1u);
   EXPECT_EQ(refused(raise_to(2)), ErrorCode::kRefused);
   EXPECT_EQ(state_.view()->level(), 1u);
@@ -145,14 +145,14 @@ TEST(RollingUpgrade, AnOlderProgramStopsWhenTheClusterHasGoneOnWithoutIt) {
   cluster.known_level = 2;
   for (const std::uint64_t id : {1, 2, 3}) {
     cluster.stop(id);
-    ASSERT_NE(cluster.await_leader(), nullptr);  // another one
+    ASSERT_NE(cluster.await_leader(), nullptr);  // another node leads
     ASSERT_TRUE(cluster.start(id));
     ASSERT_TRUE(cluster.run_until([&] {
       const ServiceNode* leader = cluster.leader();
       return leader != nullptr && leader->view()->find_node(NodeId(id))->level == 2;
     }));
   }
-  cluster.crash(3);  // before it hears of the raise
+  cluster.crash(3);  // before node 3 learns that the level was raised
   ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).view()->level() == 2; }));
   ASSERT_TRUE(cluster.create_topic(1, "logs"));
 
@@ -251,7 +251,7 @@ TEST(Listener, IsToldWhenANodeServesKafkaAndWhenThatMoves) {
   EXPECT_EQ(shown(1), "node1:9092");
 }
 
-/// It would end every node, and again at each start.
+/// In the log, such a command would stop every node, and do so again at each start.
 TEST(RollingUpgrade, ACommandThatTheLeaderDoesNotKnowDoesNotGetIntoTheLog) {
   ServiceCluster cluster(test_seed());
   cluster.form(2);

@@ -44,7 +44,7 @@ TEST(Joining, NodesThatAreAllGivenTheSameAddressesBeginOneCluster) {
       ASSERT_TRUE(cluster.start(id, addresses_of(3)));
       cluster.world.run_for(cluster.world.random().between(io::Duration(0), io::Duration(400ms)));
       if (cluster.world.random().below(4) != 0) continue;
-      cluster.crash(id);  // in the middle of whatever it has begun
+      cluster.crash(id);  // in the middle of whatever the node has begun
       ASSERT_TRUE(cluster.start(id, addresses_of(3)));
     }
     ASSERT_TRUE(cluster.run_until([&] { return formed(cluster); }, 60s));
@@ -86,7 +86,7 @@ TEST(Joining, ANodeThatLostItsDiskBeginsNoSecondCluster) {
   EXPECT_FALSE(cluster.node(1).cluster_id);
   ASSERT_TRUE(cluster.start(3, addresses_of(3)));
   ASSERT_TRUE(cluster.run_until([&] { return cluster.node(3).service->ready(); }));
-  // The others mark its old disk's node as down (controller/), so that the new one may take its place.
+  // Mark node 1 with its old disk as down, as the controller would, so that the new disk may take its place.
   Command down = set_node_state_command(cluster.node(1), NodeState::kDown);
   for (const auto& [id, node] : cluster.node(3).view()->nodes()) {
     if (id == NodeId(1)) down.mutable_set_node_state()->set_disk_id(uuid_bytes(node.disk_id));

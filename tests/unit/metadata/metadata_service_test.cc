@@ -62,7 +62,7 @@ TEST_F(MetadataServiceTest, NodesJoinBecomeVotersAndSeeTheSame) {
   EXPECT_EQ(leaders.size(), 3u);  // new topics spread
 }
 
-/// Else the loss of the first node's disk, moments after the start, would lose topics with records on three.
+/// Otherwise, losing the first node's disk just after the start would lose topics that have three replicas.
 TEST_F(MetadataServiceTest, ATopicWaitsUntilAsManyNodesVoteAsShallHaveItsRecords) {
   ASSERT_TRUE(cluster.start(1));
   ASSERT_TRUE(cluster.start(2, {cluster.address_of(1)}));
@@ -73,7 +73,7 @@ TEST_F(MetadataServiceTest, ATopicWaitsUntilAsManyNodesVoteAsShallHaveItsRecords
   ASSERT_TRUE(cluster.run_until([&] {
     return cluster.node(1).view()->nodes().size() == 3 && cluster.node(2).service->ready() && voters_at(1) == 1;
   }));
-  const auto one = cluster.create_topic(1, "one");  // one replica: it is lost with its disk anyway
+  const auto one = cluster.create_topic(1, "one");  // one replica: the topic is lost with its disk anyway
   ASSERT_TRUE(one && one->status);
   EXPECT_EQ(voters_at(1), 1);
   for (const std::uint64_t id : {2, 1}) {  // through another node, and at the leader
@@ -166,8 +166,8 @@ TEST_F(MetadataServiceTest, AMinoritySaysThatNothingWasCarriedOutOrThatItDoesNot
     ASSERT_FALSE(applied);
     ++answers[applied.error().code];
   };
-  ask("first");   // in the log of the deposed leader: unknown
-  ask("second");  // no leader known: surely not
+  ask("first");   // in the log of the deposed leader: the outcome is unknown
+  ask("second");  // no leader is known: certainly not executed
   EXPECT_EQ(answers[ErrorCode::kOutcomeUnknown], 1);
   EXPECT_EQ(answers[ErrorCode::kUnavailable], 1);
   cluster.network.heal_all();
@@ -209,7 +209,7 @@ TEST_F(MetadataServiceTest, ABarrierShowsWhatAnyNodeHadAcknowledged) {
     }
     ASSERT_TRUE(cluster.run_until([&] { return done == 50; }));
   }
-  // Fifty share one or two entries.
+  // The fifty barriers of a round share one or two Raft entries.
   EXPECT_LT(cluster.node(1).view()->version(), 150u);
 }
 
@@ -274,15 +274,15 @@ TEST_F(MetadataServiceTest, AStopAnswersEverythingThatWaits) {
     if (i == 4) cluster.world.run_for(10ms);
   }
   cluster.stop(alone);
-  EXPECT_EQ(answers[ErrorCode::kOutcomeUnknown], 5);  // in its log
-  EXPECT_EQ(answers[ErrorCode::kShuttingDown], 5);    // not even there
+  EXPECT_EQ(answers[ErrorCode::kOutcomeUnknown], 5);  // the commands in the node's log
+  EXPECT_EQ(answers[ErrorCode::kShuttingDown], 5);    // the commands that never reached the log
 }
 
 TEST_F(MetadataServiceTest, ANodeThatLostItsMetadataButNotItsIdentityIsRefused) {
   cluster.form(3);
   cluster.crash(2);
   cluster.node(2).disk->wipe();
-  // It may have voted.
+  // The node may have voted before it lost its metadata.
   EXPECT_FALSE(cluster.start(2, {ServiceCluster::address_of(1)}));
   EXPECT_EQ(cluster.node(2).open_error->code, ErrorCode::kIdentityRefused);
 }
@@ -313,7 +313,7 @@ TEST_F(MetadataServiceTest, AWipedNodeTakesItsOwnPlaceAsANewMemberOnceItWasMisse
 
 TEST_F(MetadataServiceTest, ARemovedNodeLeavesTheGroupIsToldAndCanBeReplaced) {
   cluster.form(3);
-  const std::uint64_t gone = cluster.await_leader()->id.value();  // the hardest: the leader itself
+  const std::uint64_t gone = cluster.await_leader()->id.value();  // the hardest case: the leader itself
   const std::uint64_t asker = gone == 1 ? 2 : 1;
   const auto applied = cluster.propose(asker, set_node_state_command(cluster.node(gone), NodeState::kRemoved));
   ASSERT_TRUE(applied && applied->status);
@@ -337,7 +337,7 @@ TEST_F(MetadataServiceTest, ANodeOfAnotherClusterIsNotMistakenForOurs) {
   ASSERT_TRUE(cluster.start(1));
   ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).service->ready(); }));
   cluster.stop(1);
-  cluster.node(1).cluster_id = Uuid(1, 1);  // the identity file of somebody else
+  cluster.node(1).cluster_id = Uuid(1, 1);  // the identity file of another cluster
   ASSERT_TRUE(cluster.start(1));
   ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).refusal.has_value(); }));
   EXPECT_EQ(cluster.node(1).refusal->code, ErrorCode::kIdentityRefused);

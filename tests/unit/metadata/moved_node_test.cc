@@ -31,7 +31,7 @@ class MovedNodeTest : public testing::Test {
     ASSERT_TRUE(cluster.run_until(
         [&] { return node.service->ready() && node.view()->find_node(node.id)->peer_address == node.address; }));
   }
-  /// All are ready, and know where all are.
+  /// All nodes are ready, and know each other's addresses.
   bool all_found() {
     const auto knows_all = [&](const ServiceNode& node) {
       return std::ranges::all_of(std::views::values(cluster.nodes), [&](const auto& other) {
@@ -65,7 +65,7 @@ TEST_F(MovedNodeTest, AMovedNodeIsFoundByOneThatCanElectNoLeaderWithoutIt) {
 TEST_F(MovedNodeTest, NodesThatHaveAllMovedFindEachOtherThroughOneOfThem) {
   cluster.form(5);
   crash_and_move(1);
-  ASSERT_TRUE(cluster.create_topic(2, "logs"));  // the first lacks it: another one has to lead
+  ASSERT_TRUE(cluster.create_topic(2, "logs"));  // node 1 lacks this entry, so another node has to lead
   for (const std::uint64_t id : {2, 3, 4, 5}) crash_and_move(id);
   ASSERT_TRUE(cluster.start(1));
   for (const std::uint64_t id : {2, 3, 4, 5}) ASSERT_TRUE(cluster.start(id, {cluster.node(1).address}));

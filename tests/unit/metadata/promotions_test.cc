@@ -35,7 +35,7 @@ class Promotions : public testing::Test {
     EXPECT_TRUE(cluster_.apply(command).status);
     return cluster_.view()->find_topic(topic)->id;
   }
-  /// With the cut of partition 0.
+  /// Promotes the topic, and records a cut for partition 0.
   void promote(PartitionId topic, const std::string& warning = "") {
     change([&](ChangeMirror& mirror) {
       mirror.mutable_promote()->add_topic_ids(topic.value());

@@ -40,14 +40,14 @@ class QueueUsers : public testing::Test {
     if (!user.empty()) set.mutable_dead_topic_set_by()->set_user(user);
     apply(command);
   }
-  /// What a node has that starts from a snapshot.
+  /// The view of a node that starts from a snapshot.
   ViewPtr restored() {
     ClusterState state;
     EXPECT_TRUE(state.restore(cluster_.state().snapshot()));
     EXPECT_EQ(state.broken_invariant(), "");
     return state.view();
   }
-  /// To partition 0, as a version before kQueueUsersLevel makes it.
+  /// Adds a queue to partition 0, as a version before kQueueUsersLevel does.
   void add_queue() {
     Command command;
     CommitCursors::Position& position = *command.mutable_commit_cursors()->add_positions();

@@ -1,4 +1,5 @@
-// What the last program wrote that knew level 1 only: this one reads it, and makes the same bytes of the same commands.
+// Data written by the last version that knew only metadata level 1. This version reads it, and produces the same bytes
+// from the same commands.
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
@@ -17,7 +18,7 @@ TEST(ReleasedState, OfLevelOneIsWhatItsCommandsGiveByteForByte) {
     Command command;
     ASSERT_TRUE(command.ParseFromArray(left.data() + 2, length));
     ASSERT_TRUE(allowed_at(1, command)) << command.ShortDebugString();
-    (void)state.apply(state.version() + 1, command);  // one of them is refused, then as now
+    (void)state.apply(state.version() + 1, command);  // both versions refuse one of the commands
     left.remove_prefix(2U + length);
   }
   EXPECT_EQ(state.view()->level(), 1u);

@@ -27,7 +27,7 @@ SegmentList list_of(std::uint64_t first, std::uint64_t count) {
   return SegmentList(std::move(segments));
 }
 
-/// id and hash of each.
+/// The id and the hash of each segment.
 using Content = std::vector<std::pair<std::uint64_t, std::uint64_t>>;
 Content content_of(const auto& segments) {
   Content content;
@@ -91,7 +91,7 @@ TEST(SegmentListTest, SegmentsAfterATrimHaveNotChanged) {
   EXPECT_EQ(changes(now, &before).visited, 0u);
 }
 
-/// Against a vector, with the lists of earlier steps, which stay as they were.
+/// Compares the list with a vector, and checks that the copies from earlier steps do not change.
 TEST(SegmentListTest, IsAVectorWhoseCopiesAreNotTouched) {
   const std::uint64_t seed = test_seed();
   std::mt19937_64 random(seed);

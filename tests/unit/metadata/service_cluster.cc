@@ -38,7 +38,7 @@ bool ServiceCluster::start(std::uint64_t id, std::vector<std::string> join) {
     slot->address = address_of(id);
     slot->disk = std::make_unique<io::SimDisk>(world);
   }
-  // The data directory is the server's: durable before the metadata is opened in it.
+  // The server makes the data directory durable before it opens the metadata there.
   EXPECT_TRUE(slot->disk->make_directories("/data") && slot->disk->sync_directory("/"));
   ServiceNode& node = *slot;
   node.loop = &world.make_loop(fmt::format("node {}", id));

@@ -45,14 +45,14 @@ class ServiceCluster {
   ServiceNode& node(std::uint64_t id) { return *nodes.at(id); }
   static std::string address_of(std::uint64_t id);
 
-  /// Starts 1..n; 1 makes the cluster, the others join it. Waits until all are voters (standbys past five).
+  /// Starts nodes 1..n; 1 creates the cluster, the others join it. Waits until all are voters (observers past five).
   void form(std::uint64_t n);
   bool run_until(const std::function<bool()>& predicate, io::Duration limit = std::chrono::seconds(20)) {
     return world.run_until(predicate, limit);
   }
   ServiceNode* leader();
   ServiceNode* await_leader();
-  /// Through the node's own client; waits for the answer.
+  /// Proposes through the node's own client, and waits for the answer.
   Result<Applied> propose(std::uint64_t at, Command command);
   Result<Applied> create_topic(std::uint64_t at, const std::string& name);
   /// All nodes that are up have the same view of everything.
@@ -62,8 +62,8 @@ class ServiceCluster {
   io::SimNetwork network;
   std::map<std::uint64_t, std::unique_ptr<ServiceNode>> nodes;
   std::chrono::milliseconds election_timeout{300};
-  std::uint32_t known_level = kKnownLevel;  // of the program that is started from now on
-  int kafka_port = 0;                       // the same; 0: Kafka is not served
+  std::uint32_t known_level = kKnownLevel;  // the metadata level that nodes started from here on know
+  int kafka_port = 0;                       // for nodes started from here on; 0: Kafka is not served
 };
 
 Command create_topic_command(const std::string& name);

@@ -1,5 +1,5 @@
-// The whole service under faults: acknowledged commands are applied on every node, those that were said to be surely
-// not executed is on none.
+// The whole service under faults: acknowledged commands are applied on every node, and commands reported as not
+// executed are applied on none.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 

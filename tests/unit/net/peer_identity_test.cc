@@ -65,7 +65,7 @@ TEST(PeerIdentity, AForeignClusterAWrongNodeAndADuplicateIdAreRefused) {
   twin.boot_id = Uuid(9, 9);
   EXPECT_EQ(refusal(self, introduction(twin, 0)), ErrorCode::kIdentityRefused);
   EXPECT_NE(check_introduction(self, introduction(twin, 0)).error().detail.find("copied"), std::string::npos);
-  EXPECT_EQ(refusal(self, introduction(self, 0)), ErrorCode::kConflict);  // itself
+  EXPECT_EQ(refusal(self, introduction(self, 0)), ErrorCode::kConflict);  // a connection to itself
   EXPECT_EQ(refusal(identity(1, Uuid()), introduction(identity(2), 1)), ErrorCode::kUnavailable);
   PeerIdentity same_id = identity(1, Uuid());
   same_id.boot_id = Uuid(9, 9);

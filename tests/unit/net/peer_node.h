@@ -62,14 +62,14 @@ class PeerNode {
   }
   ~PeerNode() { kill(); }
 
-  /// As a process ends: every connection is closed.
+  /// Simulates the end of the process: every connection is closed.
   void kill() {
     freeze();
     acceptor_.reset();
     transport_.reset();
     held_.clear();
   }
-  /// As a process is stopped: its connections stay open, and nothing moves.
+  /// Simulates a suspended process: its connections stay open, and nothing moves.
   void freeze() {
     loop_.stop();
     if (thread_.joinable()) thread_.join();
@@ -121,7 +121,7 @@ class PeerNode {
   PeerTransport& transport() { return *transport_; }
   PeerAcceptor& acceptor() { return *acceptor_; }
 
-  // On the loop's thread.
+  // Use the following members only on the loop's thread.
   struct Received {
     NodeId from;
     io::Message message;
@@ -131,7 +131,7 @@ class PeerNode {
   bool hold_replies = false;
 
  private:
-  /// Echoes a call, an empty one with an error; keeps the rest.
+  /// Records every message. Echoes a call, or fails it if its header is empty; with `hold_replies` it delays the reply.
   void handle(NodeId from, io::Message message, io::Reply reply) {
     received_.push_back({from, message});
     if (!reply) return;

@@ -143,7 +143,7 @@ TEST(PeerTransport, ACallThatIsNotAnsweredInTimeIsOfUnknownOutcome) {
   one.meet(2, two.port());
   auto reply = one.start_call(2, text_message("x"), milliseconds(50));
   EXPECT_EQ(reply.get().error().code, ErrorCode::kOutcomeUnknown);
-  // The late reply finds nobody, and the connection goes on.
+  // No call waits for the late reply any more, and the connection stays usable.
   two.run([](PeerNode& self) {
     self.hold_replies = false;
     for (auto& late : self.held()) late(text_message("late"));
@@ -175,7 +175,7 @@ TEST(PeerTransport, AFullQueueRefusesWithoutAConnectionAndWithOne) {
   EXPECT_NE(refused.error().detail.find("full"), std::string::npos);
   two.run([](PeerNode& self) { self.acceptor().start(); });
   EXPECT_TRUE(first.get());
-  // Now the other side stops reading: what the sockets do not hold is refused, at once.
+  // Now the other side stops reading: messages that do not fit into the sockets are refused at once.
   two.freeze();
   bool full = false;
   for (int i = 0; i < 1000 && !full; ++i) {
@@ -244,14 +244,14 @@ TEST(PeerTransport, RepliesAreOnTheWayUntilTheOtherMachineHasThem) {
     self.held().front()(text_message("x", std::string(2'000'000, 'x')));
     self.transport().mark_replies();
   });
-  // All that can be written has been, and some of it waits in this machine for the other one.
+  // The sender has written all that it can, and part of the reply still waits for the frozen receiver.
   for (int turn = 0; turn < 3; ++turn) {
     EXPECT_TRUE(two.run([](PeerNode& self) { return self.transport().replying(); }));
   }
 }
 
 TEST(PeerTransport, AConnectionThatNobodyAnswersIsGivenUpWithoutATrace) {
-  // A port whose queue is full: nobody says yes or no.
+  // A port whose accept queue is full: connections are neither accepted nor refused.
   const int listening = ::socket(AF_INET, SOCK_STREAM, 0);
   sockaddr_in address{};
   address.sin_family = AF_INET;
@@ -271,7 +271,7 @@ TEST(PeerTransport, AConnectionThatNobodyAnswersIsGivenUpWithoutATrace) {
   const auto reply = one.call(2, text_message("x"));
   ASSERT_FALSE(reply);
   EXPECT_EQ(reply.error().code, ErrorCode::kUnavailable);
-  one.run([](PeerNode&) {});  // what was called off is over now
+  one.run([](PeerNode&) {});  // lets the cancelled operations finish
   for (const int client : queued) ::close(client);
   ::close(listening);
 }
@@ -284,8 +284,8 @@ TEST(PeerTransport, RecordsAreNotTakenWhileTooMuchIsOnTheWay) {
   one.meet(2, two.port());
   ASSERT_TRUE(one.call(2, text_message("x")));
   constexpr std::size_t kCalls = 30;
-  std::vector<Result<io::Message>> results;  // of `one`'s thread
-  one.run([&](PeerNode& self) {              // all in one piece, so that no reply leaves between them
+  std::vector<Result<io::Message>> results;  // used on the thread of `one`
+  one.run([&](PeerNode& self) {              // in one task, so that no reply leaves between the calls
     for (std::size_t i = 0; i < kCalls; ++i) {
       self.transport().call(NodeId(2), {.type = peer::TAKE, .header = std::string(1000, 'x')}, std::chrono::seconds(10),
                             [&](Result<io::Message> result) { results.push_back(std::move(result)); });
@@ -319,7 +319,7 @@ TEST(PeerTransport, AFrameWithADamagedLengthEndsItsConnectionThoughPingsGoOn) {
   ASSERT_EQ(other.take(1).size(), 1U) << "the answer to the hello";
   const std::string ping = protocol::encode_peer_frame({.type = peer::PING}).value();
   std::string damaged = ping;
-  damaged[3] ^= 1;  // 16 MiB more
+  damaged[3] ^= 1;  // adds 16 MiB to the frame's length
   ASSERT_TRUE(other.send(damaged));
   EXPECT_TRUE(eventually([&] { return !other.send(ping); }));
 }
@@ -329,7 +329,7 @@ TEST(PeerTransport, AnIdleConnectionStaysOpen) {
   PeerNode two(identity(2), quick_pings());
   one.meet(2, two.port());
   ASSERT_TRUE(one.call(2, text_message("x")));
-  for (PeerNode* node : {&one, &two}) {  // it outlives two later connections that send no pings
+  for (PeerNode* node : {&one, &two}) {  // the idle connection outlives two later ones that send no pings
     RawClient silent(node->port());
     ASSERT_TRUE(silent.send(hello_bytes(identity(3), node == &one ? 1 : 2)));
     ASSERT_FALSE(silent.rest().empty()) << "the answer to the hello, and pings";
@@ -441,7 +441,7 @@ TEST(PeerHello, TheCallerChecksTheDiskOfWhoAnswers) {
   PeerNode two(identity(2));
   one.meet(2, two.port());
   EXPECT_EQ(one.call(2, text_message("x")).error().code, ErrorCode::kUnavailable);
-  EXPECT_FALSE(one.refusals().at(0).own_fault);  // it is theirs
+  EXPECT_FALSE(one.refusals().at(0).own_fault);  // the fault is the other node's
 }
 
 TEST(PeerHello, ASecondProcessWithACopiedDirectoryIsRefusedAndTheFirstGoesOn) {

@@ -26,7 +26,7 @@ SessionOptions impatient() {
   return options;
 }
 
-/// Writes `bytes` over and over until the server is idle and still takes none; returns how much went.
+/// Writes `bytes` over and over until the server is idle and still takes none. Returns the number of bytes sent.
 std::size_t send_until_stuck(RawClient& client, const std::string& bytes) {
   std::size_t sent = 0;
   int refused = 0;
@@ -83,7 +83,7 @@ TEST(SessionLimits, UnansweredRequestsStopTheReadingAndCostBoundedMemory) {
   EXPECT_LE(server.run([](auto& s) { return s.group().buffered_bytes(); }),
             limits::kMaxPipelinedBytes + limits::kClientReadBytes + limits::kMaxFrameBytes);
   EXPECT_EQ(RawClient(server.port()).ask("nonsense"), "ERR unknown command");
-  // All of it goes on once the answers come.
+  // All requests proceed once the sink answers.
   server.run([](auto& s) {
     s.sink().hold = false;
     auto held = std::exchange(s.sink().held, {});
@@ -101,7 +101,7 @@ TEST(SessionLimits, NoMoreThanTheLimitOfRequestsIsInFlight) {
   for (int i = 0; i < 64; ++i) requests += frame("PUT t x");
   send_until_stuck(client, requests);
   ASSERT_TRUE(server.wait_until([](auto& s) { return s.sink().held.size() >= limits::kMaxPipelinedRequests; }));
-  EXPECT_EQ(RawClient(server.port()).ask("nonsense"), "ERR unknown command");  // the first has had another turn
+  EXPECT_EQ(RawClient(server.port()).ask("nonsense"), "ERR unknown command");  // gives the first client a turn
   EXPECT_EQ(server.run([](auto& s) { return s.sink().held.size(); }), limits::kMaxPipelinedRequests);
 }
 
@@ -115,7 +115,7 @@ TEST(SessionLimits, AReaderThatNeverReadsCostsBoundedMemory) {
   EXPECT_LE(server.run([](auto& s) { return s.group().buffered_bytes(); }),
             limits::kMaxPipelinedBytes + limits::kClientReadBytes + limits::kMaxFrameBytes);
   EXPECT_EQ(RawClient(server.port()).ask("REGISTER a"), "OK");
-  // It can still change its mind.
+  // The client still gets its replies when it starts to read.
   for (int i = 0; i < 500; ++i) ASSERT_EQ(client.reply().value_or("").size(), 60'003u);
 }
 
@@ -157,7 +157,7 @@ TEST(SessionLimits, AllSessionsTogetherHoldABoundedAmount) {
   for (int i = 0; i < 8; ++i) send_until_stuck(clients.emplace_back(server.port()), requests);
   EXPECT_LE(server.run([](auto& s) { return s.sink().payload_bytes; }),
             options.max_client_bytes + 8 * (limits::kFairClientBytes + 4 * limits::kClientReadBytes));
-  // Each still has its fair share.
+  // Each client still has its fair share.
   EXPECT_TRUE(server.wait_until([](auto& s) { return s.sink().held.size() >= limits::kFairClientBytes / 1000 * 8; }));
 }
 
@@ -234,8 +234,8 @@ TEST(SessionStop, AnswersWhatIsInFlightAndThenCloses) {
   EXPECT_TRUE(client.closed_by_server());
 }
 
-/// A client that has sent more than is answered, and reads again after so many checks of the stop, gets a reply to
-/// all that was carried out.
+/// A client sends more requests than are answered, and starts to read after `paused_checks` checks of the stopping
+/// server. It must get a reply to every request that was executed.
 void expect_all_replies_at_a_stop(std::uint64_t paused_checks) {
   SessionOptions options;
   options.sweep_interval = kStopCheckInterval;
@@ -282,7 +282,7 @@ TEST(SessionStop, AnswersAClientThatHasSentNothingSinceTheLastSweep) {
 TEST(SessionStop, AClientThatHasSentMoreGetsAllAnswersThereAre) { expect_all_replies_at_a_stop(0); }
 
 TEST(SessionStop, WaitsForAReaderThatPausesWhenItsRecordsCountAsRead) {
-  expect_all_replies_at_a_stop(std::uint64_t{2} * kMaxStopChecks);  // as for a collection of garbage
+  expect_all_replies_at_a_stop(std::uint64_t{2} * kMaxStopChecks);  // like a pause for garbage collection
 }
 
 TEST(SessionStop, DoesNotWaitLongerThanItIsTold) {

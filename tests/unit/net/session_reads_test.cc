@@ -1,4 +1,4 @@
-// Requests to read whose answers are large, or do not come for long.
+// Read requests whose answers are large, or take a long time.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -30,7 +30,7 @@ std::string repeated(std::string_view request, int times) {
   return requests;
 }
 
-/// Has the sink hold and park `count` requests.
+/// Has the sink delay and park `count` requests.
 bool park(SessionServer& server, std::size_t count) {
   std::size_t parked = 0;
   return server.wait_until([&](auto& s) {
@@ -42,7 +42,7 @@ bool park(SessionServer& server, std::size_t count) {
   });
 }
 
-/// How many of a hundred such requests of one write are in flight together.
+/// Sends `request` a hundred times in one write, and returns how many are in flight together.
 std::size_t together(std::string_view request) {
   SessionServer server;
   server.run([](auto& s) { s.sink().hold = true; });
@@ -59,7 +59,7 @@ TEST(SessionReads, AreFewAtATimeHoweverLittleTheyAskFor) {
   EXPECT_EQ(together("LEASE t g bytes=1"), 16u);
 }
 
-/// Of many that came to have something to read together, the first are answered, and the others refused.
+/// When many waiting reads get records at the same time, the first are answered and the others are refused.
 void expect_bounded_answers(std::string_view request, std::size_t readers) {
   SessionServer server;
   server.run([](auto& s) { s.sink().hold = true; });
@@ -110,7 +110,7 @@ TEST(SessionReads, OfManyConnectionsAreCarriedOutFewAtATime) {
 
 constexpr std::size_t kLargeReply = limits::kMiB;
 
-/// Clients that ask for far more than their sockets hold, and take nothing.
+/// Clients that ask for far more than fits into their sockets, and read nothing.
 std::vector<RawClient> silent_clients(std::size_t count, std::uint16_t port, std::string_view request) {
   std::vector<RawClient> silent;
   for (std::size_t i = 0; i < count; ++i) {

@@ -70,7 +70,7 @@ class FakeSink final : public text::RequestSink {
 
 class SessionServer {
  public:
-  /// `protocol`: instead of the text protocol.
+  /// `protocol`, if given, replaces the text protocol.
   explicit SessionServer(SessionOptions options = {}, std::size_t max_connections = limits::kMaxConnections,
                          MakeProtocol protocol = {}) {
     if (!protocol) protocol = text::protocol_for(sink_);
@@ -93,13 +93,13 @@ class SessionServer {
   SessionGroup& group() { return *group_; }
   std::size_t open_connections() const { return count_->open; }
 
-  /// `call(*this)` on the loop's thread.
+  /// Runs `call(*this)` on the loop's thread.
   template <class Call>
   auto run(Call call) {
     return loop_.run([&] { return call(*this); });
   }
 
-  /// Waits until `condition(*this)`, asked on the loop's thread, holds; false after test::kTimeout.
+  /// Waits until `condition(*this)`, evaluated on the loop's thread, is true. Returns false after test::kTimeout.
   template <class Condition>
   bool wait_until(Condition condition) {
     return test::eventually([&] { return run(condition); });
@@ -124,7 +124,7 @@ class SessionServer {
   }
 
  private:
-  LoopThread loop_;  // outlives what uses its context
+  LoopThread loop_;  // outlives the members that use its context
   FakeSink sink_;
   std::shared_ptr<ConnectionCount> count_ = std::make_shared<ConnectionCount>();
   std::unique_ptr<SessionGroup> group_;

@@ -17,7 +17,7 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-/// With the keys and the time of Amazon's "Signature Calculations for the Authorization Header".
+/// Signs with the keys and the time of Amazon's "Signature Calculations for the Authorization Header".
 std::string example_signature(http_client::Request request) {
   request.headers["host"] = "examplebucket.s3.amazonaws.com";
   request.headers["x-amz-content-sha256"] = sha256_hex(request.body);

@@ -24,7 +24,7 @@ TEST(KeySet, VerifiesNoTokenWithAChangedCharacter) {
   for (const char* name : {"token/RS256", "token/PS384", "token/ES256"}) {
     const std::string token = sample(name);
     EXPECT_TRUE(verifies(keys, token));
-    for (std::size_t at = 0; at + 1 < token.size(); ++at) {  // the last one has unused bits
+    for (std::size_t at = 0; at + 1 < token.size(); ++at) {  // the last character has unused bits
       EXPECT_FALSE(verifies(keys, std::string(token).replace(at, 1, token[at] == 'A' ? "B" : "A"))) << name << at;
     }
   }

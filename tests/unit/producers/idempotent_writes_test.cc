@@ -157,7 +157,7 @@ TEST_F(ProducersTest, ARepetitionIsAnsweredOnlyOnceTheFirstTryIsCommitted) {
   EXPECT_EQ(client_->answers.at(again), "OK 1");
 }
 
-/// F15 on one topic: each leader knows the writes before its roll.
+/// Simulator scenario F15 on one topic: each leader knows the writes from before its roll.
 TEST_F(ProducersTest, AWriteIsRecognizedAcrossRolls) {
   const ProducerStamp stamp = hello(1, "billing");
   for (std::uint32_t i = 0; i < 60; ++i) {

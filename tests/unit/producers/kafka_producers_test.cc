@@ -39,7 +39,7 @@ class KafkaProducers : public testing::Test {
   }
   static std::string refusal(ErrorCode code) { return std::string(error_text(code)); }
 
-  ProducerTable table_{1000};  // a high horizon does not matter to them
+  ProducerTable table_{1000};  // a high horizon does not affect Kafka's producers
   Offset next_{100};
 };
 
@@ -85,7 +85,7 @@ TEST_F(KafkaProducers, KeepTheirAgeOnTheWayToANodeWithAnotherClock) {
   EXPECT_FALSE(table_.knows(stamp_of(2, 0, 0).id));
 }
 
-/// Against a model of what Kafka promises. The table goes to another node now and then.
+/// Compares the table with a model of Kafka's guarantees. The table moves to another node now and then.
 TEST_F(KafkaProducers, AreJudgedAsKafkaDoes) {
   const auto seed = static_cast<unsigned>(testing::UnitTest::GetInstance()->random_seed()) + 20261220u;
   SCOPED_TRACE(seed);

@@ -125,7 +125,7 @@ TEST_F(Producers, TheProducerWithTheOldestBatchIsDroppedFirst) {
   EXPECT_TRUE(table_.check(stamp(10000, 0, 0), 1, registered_));
 }
 
-/// I10, against a model without bounds: whatever producers try, each sequence is written once, in order.
+/// Checks invariant I10 against an unbounded model: whatever producers try, each sequence is written once, in order.
 TEST_F(Producers, NoSequenceIsEverWrittenTwice) {
   const auto seed = static_cast<unsigned>(testing::UnitTest::GetInstance()->random_seed()) + 20261122u;
   SCOPED_TRACE(seed);

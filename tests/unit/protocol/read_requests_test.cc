@@ -1,4 +1,4 @@
-// What the reading verbs say behind their topic.
+// The arguments that follow the topic in read requests.
 #include "protocol/read_requests.h"
 
 #include <gtest/gtest.h>

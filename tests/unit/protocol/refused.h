@@ -1,4 +1,4 @@
-// A row of the tables of nonsense: a request, and the error it is answered with.
+// A row in a table of invalid requests: a request, and the error that it is answered with.
 #pragma once
 
 #include <ostream>

@@ -36,12 +36,12 @@ INSTANTIATE_TEST_SUITE_P(
     testing::Values(Accepted{"REGISTER logs", Verb::kRegister, "logs", ""},
                     Accepted{"GET logs", Verb::kGet, "logs", ""}, Accepted{"STATE logs", Verb::kState, "logs", ""},
                     Accepted{"METRICS", Verb::kMetrics, "", ""}, Accepted{"PUT logs a", Verb::kPut, "logs", "a"},
-                    // The payload is every byte behind the one blank.
+                    // The payload is every byte after the first blank that follows the topic.
                     Accepted{"PUT logs  two blanks ", Verb::kPut, "logs", " two blanks "},
                     Accepted{"PUT logs  ", Verb::kPut, "logs", " "}, Accepted{"PUT logs \n", Verb::kPut, "logs", "\n"},
                     Accepted{"PUT logs \0\xff"sv, Verb::kPut, "logs", "\0\xff"sv},
                     Accepted{"PUT logs \"quoted\"", Verb::kPut, "logs", "\"quoted\""},
-                    // Blanks behind the last word are nobody's data.
+                    // Blanks after the last word are ignored.
                     Accepted{"GET logs  ", Verb::kGet, "logs", ""},
                     Accepted{"REGISTER logs ", Verb::kRegister, "logs", ""},
                     Accepted{"METRICS ", Verb::kMetrics, "", ""},

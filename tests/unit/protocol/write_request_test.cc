@@ -1,4 +1,4 @@
-// What a client may ask for with APPEND, EXPECT and MPUT, and what it hears when it asks for nonsense.
+// What a client may ask for with APPEND, EXPECT and MPUT, and the errors for invalid requests.
 #include <gtest/gtest.h>
 
 #include <string>

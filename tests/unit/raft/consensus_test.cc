@@ -38,7 +38,7 @@ TEST(Consensus, NodesStartedInTheSameMillisecondElectWithinAFewTimeouts) {
   for (std::uint64_t round = 0; round < 50; ++round) {
     const std::uint64_t seed = test_seed() + round;
     SCOPED_TRACE(fmt::format("seed {}", seed));
-    RaftGroup group(seed, {.delay_low = 0us, .delay_high = 0us});  // every message at once: the worst for ties
+    RaftGroup group(seed, {.delay_low = 0us, .delay_high = 0us});  // no message delays: the worst case for ties
     group.start_voters(2);
     ASSERT_TRUE(group.run_until([&] { return group.leader() != nullptr; }, 5s));
   }
@@ -59,7 +59,7 @@ TEST(Consensus, AFollowerThatLagsTooFarForTheLogGetsASnapshot) {
   EXPECT_GT(group.node(away).machine.restored, 0u);
   group.expect_acknowledged_exactly_once(group.members_up());
 
-  // It is a full member again: it can carry the group with one other.
+  // The restarted node is a full member again: it forms a quorum with one other node.
   group.node(leader->id.value()).crash(io::CrashModel::kLoseUnsynced);
   for (int i = 0; i < 10; ++i) group.propose_and_wait();
 }
@@ -132,11 +132,11 @@ TEST(Consensus, AnEntryOfAnOldTermIsNotCommittedByCountingReplicas) {
     return holders >= 3;
   }));
   group.world.run_for(100ms);
-  // The point: on three of five nodes, and yet not committed.
+  // The old entry is on three of five nodes, and yet it is not committed.
   EXPECT_LT(s1->member->commit_index(), old_index);
   EXPECT_TRUE(group.acknowledged.empty());
 
-  // (d) s1 dies; s5 may win and overwrites it. Nobody had applied it, so nothing is lost.
+  // (d) s1 dies; s5 may win and overwrite the old entry. No node had applied it, so nothing is lost.
   s1->crash(io::CrashModel::kLoseUnsynced);
   group.heal();
   group.tamper = [&](NodeId, Message& message) {
@@ -153,7 +153,7 @@ TEST(Consensus, AnEntryOfAnOldTermIsNotCommittedByCountingReplicas) {
 /// A follower whose messages this test writes itself.
 struct HandFed {
   explicit HandFed(RaftGroup& group_of) : group(group_of), node(group_of.node(1)) {
-    group.tamper = [](NodeId, Message&) { return false; };  // nobody else speaks
+    group.tamper = [](NodeId, Message&) { return false; };  // drops all other messages
     group.run_until([&] { return node.up() && !node.member->members().empty(); });
     term = node.member->vote().term + 10;
   }
@@ -201,7 +201,7 @@ TEST(Consensus, AMembershipEntryAfterOthersInOneMessageIsKnownToBeCommitted) {
   after.push_back({RaftId(1009), NodeId(9), "127.0.0.1:9", MemberRole::kObserver});
   fed.append(1, 1, {fed.command("a"), fed.change(after), fed.command("b")}, 4);
   ASSERT_EQ(fed.node.machine.last, 4u);
-  // A later change is outvoted: what is left must be the committed one, not the one before it.
+  // A later change is overwritten: the members must fall back to the committed change, not to the one before it.
   const Members later(after.begin(), after.end() - 1);
   fed.append(4, fed.term, {fed.change(later)}, 4);
   EXPECT_EQ(fed.node.member->members(), later);
@@ -211,7 +211,7 @@ TEST(Consensus, AMembershipEntryAfterOthersInOneMessageIsKnownToBeCommitted) {
 }
 
 TEST(Consensus, AMembershipEntryShowsThatTheLastOneIsCommittedAlsoWhenItsLeaderDoesNotKnow) {
-  for (const std::uint64_t known : {2, 1}) {  // 1: to a leader that was restarted
+  for (const std::uint64_t known : {2, 1}) {  // 1: the commit index known to a restarted leader
     SCOPED_TRACE(known);
     RaftGroup group(test_seed(), {});
     group.start_voters(3);
@@ -223,10 +223,10 @@ TEST(Consensus, AMembershipEntryShowsThatTheLastOneIsCommittedAlsoWhenItsLeaderD
     fed.append(2, fed.term, {fed.change(before)}, known);
     EXPECT_EQ(fed.node.member->members(), before);
     fed.term++;
-    fed.append(2, fed.term - 1, {fed.command("c")}, 2);  // outvoted
+    fed.append(2, fed.term - 1, {fed.command("c")}, 2);  // overwrites the second change
     EXPECT_EQ(fed.node.member->members(), after);
 
-    // The same with both in one message.
+    // The same check, with both changes in one message.
     fed.append(3, fed.term, {fed.change(before), fed.command("d"), fed.change(after)}, 2);
     EXPECT_EQ(fed.node.member->commit_index(), 4u);
     EXPECT_EQ(fed.node.member->members(), after);
@@ -278,7 +278,7 @@ TEST(Consensus, EntriesFromBeforeItsOwnSnapshotAreKnownAndNotAppendedAgain) {
     answers.push_back(message);
     return false;
   };
-  // A leader without a snapshot starts from the very first entry; another one from somewhere before ours.
+  // One leader has no snapshot and sends from the first entry; another starts before the follower's snapshot.
   const Members members = fed.node.member->members();
   std::vector<Entry> from_first{{1, EntryType::kChange, encode_members(members)}};
   from_first.insert(from_first.end(), all.begin(), all.end());
@@ -422,11 +422,11 @@ TEST(Consensus, WithTheLongestLogAndTheLowestTermIsElectedAllTheSame) {
   ASSERT_NE(first, nullptr);
   const std::uint64_t short_log = first->id.value() % 3 + 1;
   const std::uint64_t low_term = short_log % 3 + 1;
-  // One lacks what the two others have committed, and goes on lacking it.
+  // One node lacks what the two others have committed, and gets no entries.
   group.tamper = [&](NodeId to, Message& message) { return to != NodeId(short_log) || message.entries.empty(); };
   ASSERT_NE(group.propose_and_wait(), 0u);
   group.node(low_term).crash(io::CrashModel::kLoseUnsynced);
-  for (int i = 0; i < 4; ++i) {  // terms rise between the leader and the one with the short log
+  for (int i = 0; i < 4; ++i) {  // terms rise between the leader and the node with the short log
     group.isolate(first->id.value());
     group.world.run_for(3s);
     group.heal();

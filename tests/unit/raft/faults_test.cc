@@ -235,7 +235,7 @@ TEST(RaftFaults, AFollowerThatWasPausedAcrossMembershipChangesEndsWithTheRightMe
   for (std::uint64_t round = 0; round < 20 && !testing::Test::HasFailure(); ++round) {
     const std::uint64_t seed = first_seed + round;
     SCOPED_TRACE(fmt::format("seed {} (round {})", seed, round));
-    RaftGroup group(seed, {.snapshot_threshold = 100'000});  // it must catch up by entries
+    RaftGroup group(seed, {.snapshot_threshold = 100'000});  // the follower must catch up without a snapshot
     group.start_voters(3);
     GroupNode* leader = group.await_leader();
     GroupNode& paused = group.node(leader->id == NodeId(3) ? 2 : 3);
@@ -251,7 +251,7 @@ TEST(RaftFaults, AFollowerThatWasPausedAcrossMembershipChangesEndsWithTheRightMe
     ASSERT_TRUE(group.run_until([&] { return toward(group, wanted); }, 30s));
     ASSERT_TRUE(group.run_until([&] { return group.converged(); }, 30s));
     EXPECT_EQ(paused.member->members(), group.leader()->member->members());
-    // And it can lead with them.
+    // The follower can also lead these members.
     for (int tries = 0; tries < 10 && group.leader() != &paused; ++tries) {
       if (group.leader() != nullptr) (void)group.leader()->member->transfer(paused.raft_id);
       group.run_until([&] { return group.leader() == &paused; }, 2s);

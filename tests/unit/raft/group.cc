@@ -167,19 +167,19 @@ std::uint64_t RaftGroup::propose(GroupNode& at) {
   const auto submitted = at.member->submit(commands);
   if (!submitted) return 0;
   ++next_id;
-  // It may have been applied within submit() already, when one voter is enough.
+  // With a single voter, the command may have been applied within submit() already.
   pending_[{at.id, submitted->first_index}] = {id, submitted->term, at.id};
   note_state(at);
   return id;
 }
 
 std::uint64_t RaftGroup::propose_and_wait() {
-  // The leader may be deposed meanwhile; what becomes of that id is open then, and another one is tried.
+  // The leader may be deposed meanwhile. The outcome for that id is then unknown, and another id is tried.
   for (int tries = 0; tries < 20; ++tries) {
     GroupNode* at = await_leader();
     const std::uint64_t id = at == nullptr ? 0 : propose(*at);
     if (id != 0 && run_until([&] { return acknowledged.contains(id); }, std::chrono::seconds(2))) return id;
-    world.run_for(options.timing.election_timeout);  // it may be handing over
+    world.run_for(options.timing.election_timeout);  // the leader may be handing over
   }
   ADD_FAILURE() << "nothing is acknowledged\n" << describe();
   return 0;
@@ -196,7 +196,7 @@ void RaftGroup::isolate(std::uint64_t id) {
 void RaftGroup::deliver(NodeId from, NodeId to, io::Message message) {
   const auto target = nodes.find(to);
   if (target == nodes.end() || cuts.contains({from, to}) || world.random().chance(options.loss)) return;
-  io::SimLoop* loop = target->second->loop;  // of this life: a message does not reach the next one
+  io::SimLoop* loop = target->second->loop;  // the current process: a message is lost in a restart
   const io::Duration delay = world.random().between(options.delay_low, options.delay_high);
   std::erase_if(in_flight_, [](const io::Timer& timer) { return !timer.armed(); });
   in_flight_.push_back(world.environment().after(delay, [this, from, to, loop, message = std::move(message)]() mutable {

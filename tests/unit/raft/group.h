@@ -33,7 +33,7 @@ class ListMachine final : public StateMachine {
 
   std::map<std::uint64_t, Applied> applied;  // commands by index
   std::uint64_t last = 0;
-  std::uint64_t restored = 0;  // snapshots
+  std::uint64_t restored = 0;  // number of snapshots restored
   RaftGroup* group = nullptr;
 };
 
@@ -45,7 +45,7 @@ class GroupNode final : public Host {
   void state_changed() override;
   void failed(const Error& error) override;
 
-  /// Process start; false (with `failure`) when the directory is refused.
+  /// Starts the process. Returns false, and sets `failure`, when the directory is refused.
   bool start();
   void crash(io::CrashModel model);
   bool up() const { return member != nullptr; }
@@ -81,7 +81,7 @@ class RaftGroup {
   GroupNode& start_joiner(std::uint64_t id);
   GroupNode& node(std::uint64_t id) { return *nodes.at(NodeId(id)); }
 
-  /// The one that leads with the highest term, if any.
+  /// The leader with the highest term, if any.
   GroupNode* leader();
   bool run_until(const std::function<bool()>& predicate, io::Duration limit = std::chrono::seconds(20)) {
     return world.run_until(predicate, limit);
@@ -102,7 +102,7 @@ class RaftGroup {
   /// Every acknowledged id was applied exactly once, on each of these nodes; no id twice.
   void expect_acknowledged_exactly_once(const std::vector<GroupNode*>& on);
   std::vector<GroupNode*> members_up();
-  /// A line per node, for people.
+  /// A readable line for each node.
   std::string describe();
 
   void deliver(NodeId from, NodeId to, io::Message message);

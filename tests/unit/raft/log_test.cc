@@ -23,7 +23,7 @@ Entry entry(std::uint64_t term, const std::string& text) {
 
 std::string text_of(const Entry& from) { return std::string(command_of_payload(from.payload).value()); }
 
-/// "index:term:text" of all entries, for comparison and for people.
+/// "index:term:text" of all entries, for comparisons and failure messages.
 std::vector<std::string> describe(const Log& log) {
   std::vector<std::string> all;
   for (std::uint64_t index = log.first_index(); index <= log.last_index(); ++index) {
@@ -82,7 +82,7 @@ TEST_F(RaftLogTest, FindsEverythingAgainAfterAPowerCut) {
     EXPECT_EQ(log.term_of(i), 1 + i / 10);
     EXPECT_EQ(text_of(*log.find(i)), fmt::format("e{}", i));
   }
-  EXPECT_GT(files().size(), 1u);  // it went through several files
+  EXPECT_GT(files().size(), 1u);  // the log spans several files
 }
 
 TEST_F(RaftLogTest, AnAppendReplacesWhatItOverlapsAndThatHoldsAcrossRestarts) {
@@ -160,7 +160,7 @@ TEST_F(RaftLogTest, DamageBeforeTheLastAppendIsRefusedWithFileAndPosition) {
     Log log = open_ok();
     for (std::uint64_t i = 1; i <= 3; ++i) ASSERT_TRUE(log.append(i, std::vector{entry(1, "abcdefgh")}));
   }
-  // Records have 40 + 16 bytes and begin after a header of 64: this one is the second.
+  // Records have 40 + 16 bytes and begin after a header of 64, so this damages the second record.
   disk_->flip_bits(files().at(0), 64 + 56 + 44);
   const auto log = open(*disk_);
   ASSERT_FALSE(log);
@@ -212,7 +212,7 @@ TEST_F(RaftLogTest, WhatWasFoundAfterAFailedSyncIsThereAfterAPowerCut) {
   ASSERT_TRUE(log.append(1, std::vector{entry(1, "kept")}));
   disk_->fail_nth(io::SimDisk::Operation::kSync, 1, "/log");
   ASSERT_FALSE(log.append(2, std::vector{entry(1, "unsynced")}));
-  Log again = open_ok();  // the page cache still has it
+  Log again = open_ok();  // the page cache still has the unsynced entry
   const std::uint64_t found = again.last_index();
   ASSERT_EQ(found, 2u);
   ASSERT_TRUE(again.append(found + 1, std::vector{entry(1, "later")}));
@@ -234,7 +234,7 @@ TEST_F(RaftLogTest, AFullDiskIsToldAndTheLogGoesOnWhenThereIsSpaceAgain) {
   EXPECT_TRUE(again.append(2, std::vector{entry(1, std::string(8000, 'x'))}));
 }
 
-/// What the log may hold after a crash: as it was before a step or after it, or cut but not appended to yet.
+/// What the log may contain after a crash: its state before a step or after it, or truncated but not yet appended to.
 struct Model {
   std::uint64_t first = 1;
   std::vector<std::string> entries;
@@ -244,7 +244,7 @@ struct Model {
 };
 
 bool matches(const Log& log, const Model& model) {
-  // Entries below the model's first may still be there: prefixes go by whole files.
+  // Entries below the model's first may still be there: a prefix is removed in whole files.
   if (log.first_index() > model.first || log.last_index() != model.last()) {
     return model.entries.empty() && log.empty() && log.last_index() == model.last();
   }

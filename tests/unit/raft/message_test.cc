@@ -92,7 +92,7 @@ TEST(Message, WhatNoCorrectMemberSendsIsRefused) {
   EXPECT_TRUE(refused([](peer::Raft& raft) { raft.set_index(0); }));        // a term without an entry
   EXPECT_TRUE(refused([](peer::Raft& raft) { raft.set_index_term(0); }));   // an entry without a term
   EXPECT_TRUE(refused([](peer::Raft& raft) { raft.set_index_term(10); }));  // from the future
-  EXPECT_TRUE(refused([](peer::Raft& raft) { raft.set_entry_terms(0, 2); }, {command(5, "a")}));   // falls
+  EXPECT_TRUE(refused([](peer::Raft& raft) { raft.set_entry_terms(0, 2); }, {command(5, "a")}));   // the term falls
   EXPECT_TRUE(refused([](peer::Raft& raft) { raft.set_entry_terms(0, 10); }, {command(5, "a")}));  // from the future
   EXPECT_TRUE(refused([](peer::Raft& raft) { raft.set_entry_types(0, 4); }, {command(5, "a")}));
   EXPECT_TRUE(refused([](peer::Raft& raft) { raft.set_entry_sizes(0, 16); }, {command(5, "a")}));

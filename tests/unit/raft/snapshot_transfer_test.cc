@@ -49,7 +49,7 @@ TEST(SnapshotTransfer, EndsWithTheLeadershipThatBeganIt) {
   snapshots.keep_only(2);
   EXPECT_FALSE(snapshots.sending(NodeId(2)));
 
-  // The node leads again. What is still answered of the old transfer does not move the new one on.
+  // The node leads again. Late answers to the old transfer do not advance the new transfer.
   snapshots.send(NodeId(2), snapshot_of_term(2));
   world.run_for(std::chrono::seconds(1));
   network.release_replies();

@@ -46,7 +46,7 @@ class Bundles : public testing::Test {
   void append_to_all() {
     for (std::size_t index = 0; index < kSegments; ++index) append(index);
   }
-  /// The calls that it took.
+  /// Runs and syncs both nodes. Returns the number of network calls since the last settle().
   std::size_t settle() {
     for (int round = 0; round < 3; ++round) {
       world_.run_ready();

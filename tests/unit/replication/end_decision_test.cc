@@ -24,7 +24,7 @@ struct EndCase {
   bool lose_data;
   FenceResponses answers;  // node 1 is the recoverer
   std::optional<std::uint64_t> end;
-  std::size_t holders;  // that are needed
+  std::size_t holders;  // the number of holders needed
 };
 
 TEST(EndDecisionTest, TheEndIsTheLargestOfEnoughAnswers) {

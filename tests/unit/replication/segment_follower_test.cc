@@ -66,7 +66,7 @@ TEST_F(SegmentFollowerTest, AFenceIsAnsweredOnlyWithADurablePromiseAndNothingPen
   ASSERT_TRUE(*fenced);
   EXPECT_EQ((*fenced)->durable_end, Offset(102));
   EXPECT_FALSE((*fenced)->suspect);
-  // The batch is durable and counts, but the old leader must not acknowledge on the strength of it.
+  // The batch is durable and counts, but the old leader must not use this response to acknowledge it.
   ASSERT_TRUE(*pending);
   EXPECT_EQ((*pending)->verdict, Verdict::kFenced);
 }
@@ -104,7 +104,7 @@ TEST(SegmentFollower, AFenceThatWaitsIsAnsweredWhenTheReplicaStops) {
   auto follower = std::make_unique<SegmentFollower>(segment);
   Status answer = fail(ErrorCode::kTimedOut, "no answer yet");
   follower->fence(Epoch(9), [&](const Result<FenceResponse>& got) { answer = got ? Status() : fail(got.error()); });
-  segment.sync();  // the promise
+  segment.sync();  // makes the promise durable
   EXPECT_TRUE(answer);
   storage::BatchBuilder builder;
   builder.add("x", 1);

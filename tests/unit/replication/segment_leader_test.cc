@@ -40,7 +40,7 @@ struct Appended {
 class SegmentLeaderTest : public testing::Test {
  protected:
   Alone alone_;
-  Appended appended_;  // outlives the leader, which answers what still waits as it goes
+  Appended appended_;  // outlives the leader, whose destructor answers the waiting appends
   FakeSegment segment_{{PartitionId(7), SegmentId(0)}, Offset(100)};
   SegmentLeader leader_{alone_.loop, alone_.transport, segment_, kAlone};
 };

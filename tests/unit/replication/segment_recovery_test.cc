@@ -39,7 +39,7 @@ class SegmentRecoveryTest : public testing::Test {
 
   Node& node(std::size_t number) { return *nodes_[number - 1]; }
   testing_fakes::FakeSegment& segment(std::size_t number) { return *node(number).store.find(kKey); }
-  /// Node `number` holds the first `records` records of the segment durably; a batch each.
+  /// Stores the first `records` records of the segment durably on node `number`, each in its own batch.
   void hold(std::size_t number, int records) {
     storage::Segment* own = *node(number).store.open_segment(kKey, Offset(0));
     for (int i = 0; i < records; ++i) {
@@ -222,7 +222,7 @@ TEST_F(SegmentRecoveryTest, DamagedCopiesCountOnlyWhenDataMayBeLostAndThenAllOfT
 }
 
 TEST_F(SegmentRecoveryTest, WhenDataMayBeLostAllAreAskedEvenAfterADamagedCopyWasMovedAway) {
-  hold(1, 0);  // an earlier attempt has done that
+  hold(1, 0);  // an earlier attempt has moved the damaged copy away
   hold(2, 1);
   hold(3, 2);
   network_.cut(NodeId(3));

@@ -80,7 +80,7 @@ TEST_F(StreamTest, ARecordIsAcknowledgedWhenTwoOfThreeHaveItDurably) {
 }
 
 TEST_F(StreamTest, TheLeaderNeedNotBeOneOfThem) {
-  node(1).store.sync();  // its promise
+  node(1).store.sync();  // makes the leader's promise durable
   append(3);
   sync({2, 3});
   EXPECT_EQ(answers_.size(), 1u);
@@ -149,7 +149,7 @@ TEST_F(StreamTest, AFollowerThatWasAwayCatchesUp) {
 }
 
 TEST_F(StreamTest, TheStreamContinuesAfterALostAnswer) {
-  sync({1});  // its promise
+  sync({1});  // makes the leader's promise durable
   append(1);
   sync({1, 2, 3});
   network_.lose_next_reply(NodeId(2));
@@ -293,7 +293,7 @@ TEST_F(StreamTest, ASealEndsTheOldLeaderAndCutsItsRecordsPastTheEnd) {
 }
 
 TEST_F(StreamTest, ASealedReplicaRefusesBatchesOfItsOldLeader) {
-  sync({1});  // its promise
+  sync({1});  // makes the leader's promise durable
   append(2);
   sync({1, 2, 3});
   for (const std::size_t number : {2, 3}) {

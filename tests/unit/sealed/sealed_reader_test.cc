@@ -24,7 +24,7 @@ namespace walrus::sealed {
 namespace {
 
 constexpr NodeId kSelf{1};
-constexpr Offset kWanted{1};  // of the three records, each a batch
+constexpr Offset kWanted{1};  // one of the three records, each in its own batch
 constexpr std::int64_t kWantedMs = 1'001;
 
 SharedBytes batch_at(Offset offset) {

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::uint32_t kFew = 4'096;
 
-/// One login from both sides; the server's last message.
+/// Runs both sides of one login, and returns the server's last message.
 Result<std::string> log_in(ScramHash hash, const std::string& user, const std::string& password,
                            const ScramCredential& credential) {
   ScramClient client(hash, user, password);
@@ -96,7 +96,7 @@ TEST(PasswordChecker, ChecksOnItsOwnThreadAndRemembersWhoWasRight) {
   const auto first = check("right");
   EXPECT_TRUE(first.first);
   EXPECT_NE(first.second, std::this_thread::get_id());
-  for (;;) {  // the checker notes it after its answer
+  for (;;) {  // the checker caches the password only after it has answered
     const auto again = check("right");
     ASSERT_TRUE(again.first);
     if (again.second == std::this_thread::get_id()) break;
@@ -115,7 +115,7 @@ TEST(PasswordChecker, RefusesMoreThanItsBoundToOneAddressAlone) {
     if (!begun) EXPECT_EQ(begun.error().code, ErrorCode::kOverloaded);
   }
   EXPECT_GT(refused, 0U);
-  std::promise<bool> other;  // has its turn after one of those
+  std::promise<bool> other;  // another address has its turn after one of the queued checks
   ASSERT_TRUE(
       checker.check("10.0.0.2", ScramHash::kSha512, credential, "right", [&](bool right) { other.set_value(right); }));
   EXPECT_TRUE(other.get_future().get());

@@ -21,7 +21,7 @@ namespace {
 
 using ::testing::HasSubstr;
 
-/// What a pair of sides came to: why each of them broke, empty when it did not.
+/// The result of a handshake: the error of each side, empty if it had none.
 struct Agreed {
   std::string client;
   std::string server;
@@ -71,7 +71,7 @@ class TlsSessions : public ::testing::Test {
     for (const int socket : sockets_) ::close(socket);
   }
 
-  /// Handshakes until both are done, or one of them is broken; then lets each hear of it.
+  /// Runs the handshake until both sides are done or one has failed; then lets each side see the outcome.
   Agreed agree() {
     char ignored[16];
     for (int i = 0; i < 20; ++i) {
@@ -103,7 +103,8 @@ TEST_F(TlsSessions, CarryAnyBytesBothWays) {
     std::size_t written = 0;
     std::vector<char> buffer(100'000);
     while (got.size() < sent.size()) {
-      // In pieces of all sizes, as replies lie in memory. After a write that did not end, the same bytes come again.
+      // Writes pieces of all sizes, as replies lie in memory. After an incomplete write, the same bytes are passed
+      // again.
       std::vector<std::string_view> pieces;
       std::mt19937_64 sizes(written);
       for (std::size_t at = written; at < sent.size() && pieces.size() < 60;) {

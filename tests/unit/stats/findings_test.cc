@@ -28,7 +28,7 @@ class Findings : public testing::Test {
     figures_.answered_ms = kNowS * 1'000;
     report_.set_clock_ms(kNowS * 1'000);
   }
-  /// Critical ones begin with "!".
+  /// The texts of the findings. Critical findings begin with "!".
   std::vector<std::string> texts() {
     std::vector<std::string> found;
     const auto may_see = [](std::string_view topic) { return topic != "secret"; };

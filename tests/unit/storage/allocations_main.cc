@@ -1,5 +1,5 @@
-// No allocation per record on the way of an append: builder, segment, log, completion, segment file. A program of its
-// own, since it counts every allocation of the process.
+// Checks that an append allocates nothing per record in the builder, segment, log, completion and segment file. This is
+// a separate program, since it counts every allocation of the process.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -78,7 +78,7 @@ class NullDisk final : public io::Disk {
   std::set<std::string> made_;
 };
 
-/// Allocations of the whole way, for kBatches batches of so many records each.
+/// The allocations on the whole append path, for kBatches batches of `records_per_batch` records each.
 std::uint64_t allocations_with(std::uint64_t records_per_batch) {
   io::SimWorld world(91);
   io::SimLoop& loop = world.make_loop("shard");
@@ -94,7 +94,7 @@ std::uint64_t allocations_with(std::uint64_t records_per_batch) {
       EXPECT_TRUE(world.run_until([&] { return segment.durable_end() == segment.end(); }, 60s));
     }
   };
-  append_batches(20);  // everything that is reused has its size then
+  append_batches(20);  // warm-up: everything that is reused grows to its final size
   const std::uint64_t before = allocations;
   append_batches(kBatches);
   const std::uint64_t after = allocations;

@@ -188,7 +188,7 @@ TEST(CheckedBatch, WhatAClientMustNotWriteIsRefused) {
     return with_header(good, [bit](BatchHeader& header) { header.attributes |= bit; });
   };
   EXPECT_EQ(refusal(with_attribute(kControlBit)), ErrorCode::kInvalidArgument);
-  EXPECT_EQ(refusal(with_attribute(kTransactionalBit)), ErrorCode::kInvalidArgument);  // it has no producer
+  EXPECT_EQ(refusal(with_attribute(kTransactionalBit)), ErrorCode::kInvalidArgument);  // the batch has no producer
   EXPECT_EQ(refusal(with_attribute(kLogAppendTimeBit)), ErrorCode::kInvalidArgument);
   EXPECT_EQ(refusal(with_attribute(5)), ErrorCode::kUnsupported) << "no such codec";
   EXPECT_EQ(refusal(with_header(good, [](BatchHeader& header) { header.base_offset = Offset(1); })),

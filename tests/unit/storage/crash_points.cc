@@ -16,9 +16,9 @@ struct Expected {
   Offset base;
   std::vector<std::string> appended;
   std::uint64_t acknowledged = 0;  // records
-  bool removed = false;            // or about to be: then nothing is expected
-  Epoch promised;                  // answered
-  Epoch promised_most;             // asked for
+  bool removed = false;            // removed or about to be; then nothing is expected
+  Epoch promised;                  // the highest promise that was answered
+  Epoch promised_most;             // the highest promise that was requested
 };
 using Model = std::map<SegmentKey, Expected>;
 
@@ -137,7 +137,7 @@ class Enumeration {
 
   void restart() {
     EXPECT_TRUE(store_.close());
-    // A clean stop makes all of it durable, watched or not.
+    // A clean stop makes all records durable, whether or not their segment is watched.
     EXPECT_TRUE(store_.open());
     EXPECT_EQ(store_.report.batches_replayed, 0u);
     for (auto& [key, expected] : model_) {
@@ -163,7 +163,7 @@ class Enumeration {
     Expected& expected = model_[key];
     Segment& segment = watched(key, expected);
     const auto end = batch_end(segment);
-    // Until the answer all or a part of what is to go may be there.
+    // Until the truncation completes, all or some of the records that it removes may still be there.
     segment.watch({});
     expected.acknowledged = std::min(expected.acknowledged, end);
     bool done = false;

@@ -152,7 +152,7 @@ TEST(DiskFaults, WhatAFailedFileWillNeverTakeHoldsNobodyBack) {
   EngineOptions options = small_files();
   options.segment_write_bytes = 1 * limits::kMiB;
   options.max_unwritten_bytes = 24 * limits::kKiB;
-  options.max_unwritten_stalled_bytes = 48 * limits::kKiB;  // more than half of it holds callers back
+  options.max_unwritten_stalled_bytes = 48 * limits::kKiB;  // above half of this, callers have to wait
   SimStore store(15, options);
   ASSERT_TRUE(store.open());
   store.disk->fail_nth(Operation::kWrite, 1, "topics/7/0.log");
@@ -214,7 +214,7 @@ TEST(DiskFaults, AFailedRenameStopsAStartOrACloseAndTheNextStartFindsEverything)
   write_some();
 
   store.crash(io::CrashModel::kTearLastWrite);
-  for (const std::uint64_t nth : {1, 2}) {  // that of recovery, and that of the log
+  for (const std::uint64_t nth : {1, 2}) {  // the checkpoint of recovery, then that of the log
     store.disk->fail_nth(Operation::kRename, nth, "checkpoint");
     const Status opened = store.open();
     ASSERT_FALSE(opened) << nth;
@@ -245,7 +245,7 @@ TEST(DiskFaults, ATopicWhoseDirectoryVanishesIsPoisonedAndOthersGoOnBeyondAllFil
     }
     ASSERT_TRUE(store.disk->remove(directory));
 
-    // More than the log may hold of a topic that is never synced again.
+    // Write more than the log could keep if it still waited for the topic that is never synced again.
     Segment& other = store.segment(kSecond);
     Strings written;
     const std::uint64_t enough = 2 * limits::kWalMaxLiveFiles * store.engine.wal_file_bytes;
@@ -260,7 +260,7 @@ TEST(DiskFaults, ATopicWhoseDirectoryVanishesIsPoisonedAndOthersGoOnBeyondAllFil
     ASSERT_FALSE(vanished.status());
     EXPECT_NE(vanished.status().error().detail.find("is gone"), std::string::npos) << vanished.status().error().detail;
 
-    // Its next segment makes the directory anew.
+    // The topic's next segment creates the directory again.
     const SegmentKey next{kFirst.partition, SegmentId(1)};
     ASSERT_TRUE(append(store.segment(next), {"after it"}));
     ASSERT_TRUE(store.wait_durable(store.segment(next)));
@@ -312,7 +312,7 @@ TEST(DiskFaults, AnIndexThatOneReadCannotHaveIsThereForTheNext) {
     ASSERT_TRUE(segment.sealed());
     store.disk->fail_nth(operation, 1, ".idx", 1, ErrorCode::kOverloaded);
     EXPECT_EQ(store.values(segment, Offset(0), Offset(1)), Strings{filler(0)});
-    // From the beginning it would be dozens of small reads.
+    // Without the index, a scan from the segment's start would take dozens of small reads.
     store.disk->fail_nth(Operation::kRead, 3, ".log", UINT64_MAX);
     EXPECT_TRUE(store.read(segment, Offset(99), Offset(100), 4096));
   }
@@ -320,7 +320,7 @@ TEST(DiskFaults, AnIndexThatOneReadCannotHaveIsThereForTheNext) {
 
 class Rot : public ::testing::Test {
  protected:
-  /// Forty records, the log still holds all of them, then a power cut.
+  /// Writes forty records, then cuts the power while the log still has all of them.
   void write_and_crash(SimStore& store, EngineOptions engine) {
     store.engine = engine;
     ASSERT_TRUE(store.open());
@@ -355,7 +355,7 @@ TEST_F(Rot, InTheMiddleOfTheLogIsReportedAndNeverSilentlyShortens) {
   EXPECT_EQ(store.values(segment, Offset(0), Offset(10)), Strings(written_.begin(), written_.begin() + 10));
   EXPECT_FALSE(store.disk->list(layout::quarantine_directory(kNode))->empty());
 
-  // The next start still knows.
+  // The next start still knows of the damage.
   ASSERT_TRUE(store.close());
   ASSERT_TRUE(store.open());
   EXPECT_TRUE(store.report.damage.empty()) << "reported once";

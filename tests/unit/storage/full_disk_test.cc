@@ -83,7 +83,7 @@ TEST(FullDisk, AStoreWithSuchAWriteUnderWayClosesAndKeepsWhatItHasAcknowledged) 
       store.world.run_for(100us);
     }
     const std::uint64_t acknowledged = segment.durable_end().value();
-    (void)store.close();  // that it answers is what counts
+    (void)store.close();  // only checks that close() completes
     store.disk->clear_faults();
     ASSERT_TRUE(store.open());
     const auto kept = store.values(store.segment());
@@ -154,7 +154,7 @@ TEST(FullDisk, AStoreOnAFullDiskClosesAndKeepsWhatItHasAcknowledged) {
     segment.promise(Epoch(3), [&](Status status) { promised = std::move(status); });
     const std::uint64_t acknowledged = segment.durable_end().value();
     EXPECT_LT(acknowledged, accepted.size()) << "something waits for space";
-    (void)store.close();  // that it answers is what counts
+    (void)store.close();  // only checks that close() completes
 
     store.disk->set_capacity(10 * limits::kMiB);
     ASSERT_TRUE(store.open());
@@ -195,7 +195,7 @@ TEST(FullDisk, APartOfAWriteOnAFullDiskIsNotLeftAfterACut) {
   ASSERT_TRUE(store.open());
   ASSERT_TRUE(append(store.segment(), {"kept"}));
   ASSERT_TRUE(append(store.segment(), {std::string(20'000, 'x')}));
-  // Of the three writes the one in the middle.
+  // Of the three writes, the middle one fails.
   store.disk->fail_nth(Operation::kWrite, 1, "topics/", 1, ErrorCode::kDiskFull);
   const std::string path = layout::segment_log(kNode, kFirst);
   ASSERT_TRUE(store.world.run_until([&] { return store.disk->exists(path).value_or(false); }, 10s));
@@ -224,7 +224,7 @@ TEST(FullDisk, AnIndexThatCannotBeCompletedForWantOfSpaceStaysAsGoodAsItWas) {
       store.disk->fail_nth(Operation::kWrite, 1, ".idx", 1, ErrorCode::kDiskFull);
       store.segment().seal();
       ASSERT_TRUE(store.close());
-      // One for the first batch and one for the last, where the whole file takes four.
+      // Allow one read for the first batch and one for the last. Reading the whole file would take four.
       store.disk->fail_nth(Operation::kRead, 3, ".log", UINT64_MAX);
       ASSERT_TRUE(store.open());
       ASSERT_TRUE(store.store->open_segment(kFirst, Offset(0)));

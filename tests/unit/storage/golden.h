@@ -1,4 +1,4 @@
-// The golden bytes of this room, by name.
+// The golden bytes of the storage tests, by name.
 #pragma once
 
 #include <string>

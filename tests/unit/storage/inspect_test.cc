@@ -91,8 +91,8 @@ TEST_F(Inspect, KnowsThePromisesThatTheNextStartWouldKnow) {
   };
   promise(store_.segment(kFirst), 40);
   promise(store_.segment(kSecond, Offset(50)), 41);
-  ASSERT_TRUE(store_.close());  // in the shard's file
-  ASSERT_TRUE(store_.open());   // in the node's file
+  ASSERT_TRUE(store_.close());  // the promises are in the shard's file
+  ASSERT_TRUE(store_.open());   // the promises are in the node's file
   promise(store_.segment(kFirst), 50);
   const SegmentKey empty{PartitionId(9), SegmentId(0)};
   promise(store_.segment(empty), 60);

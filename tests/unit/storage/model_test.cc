@@ -111,7 +111,7 @@ class ModelRun {
       ASSERT_LE(size, topic.values.size());
       topic.values.resize(size);
       topic.acknowledged = size;
-      // A seal that a crash has overtaken is forgotten; it is the metadata's to repeat.
+      // A crash may lose a recent seal; the metadata is responsible for repeating it.
       topic.sealed = there.sealed();
     }
   }

@@ -41,11 +41,11 @@ TEST(OpenFiles, OfManySegmentsAreSyncedAndClosedInTime) {
 TEST(OpenFiles, ThatCannotBeOpenedNowAreWrittenLater) {
   EngineOptions options = small_files();
   options.max_unwritten_bytes = 16 * limits::kKiB;
-  options.wal_file_bytes = 64 * limits::kMiB;  // the log needs no other
+  options.wal_file_bytes = 64 * limits::kMiB;  // the log needs no second file
   SimStore store(22, options);
   ASSERT_TRUE(store.open());
   for (std::uint64_t i = 0; i < kSegments; ++i) store.segment(key_of(1 + i));
-  store.disk->set_max_open_files(kMaxFiles);  // and nobody has told the store
+  store.disk->set_max_open_files(kMaxFiles);  // the store does not know this limit
   write_to_all(store);
   store.disk->set_max_open_files(SIZE_MAX);
   ASSERT_TRUE(append(store.segment(key_of(1)), {"looks for what was left"}));

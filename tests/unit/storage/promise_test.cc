@@ -128,7 +128,7 @@ TEST(Promises, OfARemovedSegmentGoWithItAndDoNotComeBack) {
     ASSERT_TRUE(store.open());
     ASSERT_TRUE(promise(store, store.segment(), Epoch(50)));
     ASSERT_TRUE(promise(store, store.segment(kSecond), Epoch(60)));
-    // The old promise may be in a file, the log or both when it goes.
+    // The old promise may be in a file, the log or both when its segment is removed.
     const auto fill = [&] {
       for (int i = 0; filler && i < 150; ++i) {
         ASSERT_TRUE(append(store.segment(key_of(99)), {std::string(1500, 'x')}));
@@ -158,7 +158,7 @@ TEST(Promises, OfRemovedSegmentsLeaveNothingBehind) {
   ASSERT_TRUE(store.open());
   ASSERT_TRUE(promise(store, store.segment(kSecond), Epoch(60)));
   ASSERT_TRUE(store.close());
-  ASSERT_TRUE(store.open());  // from here on this one stands in the node's own table
+  ASSERT_TRUE(store.open());  // from here on this promise is in the node's own table
   ShardPromises promises(*store.disk, kNode, 0);
   ASSERT_TRUE(promises.open());
   for (std::uint64_t topic = 100; topic < 1100; ++topic) {
@@ -207,7 +207,7 @@ TEST(Promises, WithoutSpaceAreAnsweredWithDiskFull) {
   store.disk->set_capacity(300 * limits::kKiB);
   ASSERT_TRUE(store.open());
   while (append(store.segment(), {std::string(2000, 'x')})) store.world.run_for(1ms);
-  // The log may still have space for some.
+  // The log may still have space for some promises.
   Status status;
   for (std::uint64_t epoch = 1; status && epoch < 500; ++epoch) {
     std::optional<Status> answer;
@@ -280,7 +280,7 @@ TEST_F(LostPromises, RotInALogThatHeldPromisesMayHaveTakenOne) {
   bool flipped = false;
   for (const std::string& name : *store_.disk->list(wal)) {
     const auto bytes = store_.disk->read_file(wal + "/" + name);
-    // The first group of this life is the promise of the second segment.
+    // The first group written since the last start has the promise of the second segment.
     if (!name.ends_with(".wal") || bytes->find("WWAL") != 0 || flipped) continue;
     store_.disk->flip_bits(wal + "/" + name, 100);
     flipped = true;

@@ -188,8 +188,8 @@ TEST(RecordBatch, ImpossibleHeadersAreRefused) {
   EXPECT_FALSE(with(8, 10));          // shorter than a header
   EXPECT_FALSE(with(8, 0xffffffff));
   EXPECT_TRUE(with(57, 0));   // all records were removed
-  EXPECT_TRUE(with(57, 2));   // one was
-  EXPECT_FALSE(with(57, 4));  // more than offsets
+  EXPECT_TRUE(with(57, 2));   // one record was removed
+  EXPECT_FALSE(with(57, 4));  // more records than offsets
   EXPECT_FALSE(with(57, 50));
   EXPECT_FALSE(with(23, 0xffffffff));
   EXPECT_FALSE(with(23, 1));  // fewer offsets than records
@@ -235,7 +235,7 @@ TEST(RecordBatch, OffsetsThatDoNotGrowAreCorrupt) {
     ASSERT_TRUE(reader.next());
     EXPECT_FALSE(reader.next()) << int{delta};
   }
-  second_delta = 4;  // 2, so the third record has the same
+  second_delta = 4;  // 2, the same delta as the third record
   BatchReader reader(batch);
   ASSERT_TRUE(reader.next() && reader.next());
   EXPECT_FALSE(reader.next());

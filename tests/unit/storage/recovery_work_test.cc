@@ -51,7 +51,7 @@ Work work_of_start(std::uint64_t rounds, std::uint64_t& data) {
   SimStore store(fresh_seed(), options());
   EXPECT_TRUE(store.open());
   write_rounds(store, rounds);
-  store.finish_writes();  // what can be written out is
+  store.finish_writes();  // writes out all that can be written
   write_rounds(store, 5);
   store.kill();
 
@@ -115,7 +115,7 @@ TEST(RecoveryWork, IsOnePassOverAFileOfTheLogThoughRecordsInItLookLikeLargeGroup
   wal::GroupHeader group{.log_id = kLogId, .file = 1, .group = 1};
   std::string file(kFileBytes, '\0');
   wal::seal_group(file.data(), group);
-  // They are left over from an earlier use of the file, and were stored by a client.
+  // The fake headers are left over from an earlier use of the file, in which a client stored them as data.
   wal::GroupHeader fake{.log_id = kLogId + 1, .file = 2, .group = 2, .payload_bytes = kFileBytes / 2};
   std::string claimed(fake.size(), 'x');
   wal::seal_group(claimed.data(), fake);

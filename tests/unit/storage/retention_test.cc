@@ -28,7 +28,7 @@ Offset find_time(SimStore& store, Segment& segment, std::int64_t timestamp_ms, O
   return found && *found ? **found : Offset(UINT64_MAX);
 }
 
-/// The same by reading all records.
+/// The reference for the search by timestamp: it reads all records.
 Offset first_at_or_after(SimStore& store, Segment& segment, std::int64_t timestamp_ms, Offset limit) {
   for (Offset from = segment.base(); from < limit;) {
     const auto batches = store.read(segment, from, limit);
@@ -172,7 +172,7 @@ TEST(Space, OfTheLogIsNotGivenBackBeforeAllThatIsInItsLastWriteIsKnown) {
       ASSERT_TRUE(append(removed, {"x"}));
       ASSERT_TRUE(store.wait_durable(removed));
     }
-    store.world.run_for(2 * limits::kWalQuietDelay);  // all of it is in its file
+    store.world.run_for(2 * limits::kWalQuietDelay);  // all data reaches its segment file
 
     Segment& segment = store.segment();
     Segment& next = store.segment(kNext);

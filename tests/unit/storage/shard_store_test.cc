@@ -101,9 +101,9 @@ TEST(ShardStore, ACleanStopThatTakesLongerThanTheLogWaitsForItsMarkEndsCleanly) 
   }
 }
 
-// Callers that waited would hide from other nodes that the disk hangs. Nor may the loop be busy meanwhile.
+// If callers waited, other nodes would not notice that the disk hangs. The loop must not be busy meanwhile either.
 TEST(ShardStore, ADiskThatHangsIsNotWaitedFor) {
-  for (const std::size_t size : {2'000, 15'000}) {  // larger ones need the next file, which hangs as well
+  for (const std::size_t size : {2'000, 15'000}) {  // larger records need the next file, which hangs as well
     SimStore store(4, [] {
       EngineOptions options = small_files();
       options.wal_max_queued_bytes = 256 * limits::kKiB;
@@ -176,7 +176,7 @@ TEST(ShardStore, AScanOfOldRecordsLeavesTheTailInMemory) {
     ASSERT_TRUE(append(segment, {old.back()}));
     ASSERT_TRUE(store.wait_durable(segment));
   }
-  store.finish_writes();  // all of it is in the file
+  store.finish_writes();  // all records are in the segment file
   const Offset tail = segment.end();
   ASSERT_TRUE(append(segment, {"new"}));
   ASSERT_TRUE(store.wait_durable(segment));

@@ -31,7 +31,7 @@ Strings write(SimStore& store, int from, int to, SegmentKey key = kFirst) {
   return values;
 }
 
-/// The segment holds the first of `values`, at least `least` of them, and takes appends.
+/// Expects that the segment has a prefix of `values`, at least `least` long, and takes appends.
 void expect_beginning(SimStore& store, SegmentKey key, const Strings& values, std::size_t least) {
   EXPECT_TRUE(store.report.damage.empty()) << store.report.damage.front();
   Segment& segment = store.segment(key);
@@ -122,7 +122,7 @@ TEST_P(WeakEngine, ASegmentThatAsksForMoreGetsIt) {
     store.crash(model);
     ASSERT_TRUE(store.open());
     expect_beginning(store, kSecond, strict, strict.size());
-    expect_beginning(store, kFirst, weak, weak.size());  // it was written before
+    expect_beginning(store, kFirst, weak, weak.size());  // written before the synced records
   }
 }
 

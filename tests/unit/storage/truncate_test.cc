@@ -42,7 +42,7 @@ Strings fill(SimStore& store, Segment& segment, int batches, const std::string& 
 }
 
 TEST(Truncate, DropsTheBatchesFromThereOnAndTheSegmentGoesOn) {
-  // Few batches are only in memory, many are mostly in the file.
+  // A few batches stay in memory; with many batches, most are in the file.
   for (const int batches : {6, 60, 300}) {
     for (const int keep : {0, 1, batches / 2, batches - 1, batches}) {
       SCOPED_TRACE(testing::Message() << keep << " of " << batches);
@@ -162,7 +162,7 @@ TEST(Truncate, WhileTheFileIsBeingWrittenAndSynced) {
 
 TEST(Truncate, ThenSealedWhileASyncIsUnderWay) {
   const std::string path = layout::segment_log(kNode, kFirst);
-  for (std::uint64_t end = 1; end <= 60; ++end) {  // one of them is where the sync has begun
+  for (std::uint64_t end = 1; end <= 60; ++end) {  // one of these ends is where the sync began
     SCOPED_TRACE(end);
     SimStore store(61);
     ASSERT_TRUE(store.open());

@@ -33,7 +33,7 @@ TEST(PendingEntries, AGroupTakesWhatFitsButAlwaysOneEntry) {
            {{5000}, 1},
            {{10, 5000}, 1},
            {{400, 400}, 2},
-           {{400, 440}, 2},  // with all headers exactly as many bytes as there may be
+           {{400, 440}, 2},  // with all headers, exactly the maximum size
            {{400, 441}, 1},
            {{200, 200, 200, 200}, 3},
        }) {

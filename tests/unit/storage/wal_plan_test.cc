@@ -16,7 +16,7 @@ class Log {
   /// A group that was issued when groups up to `durable` were known to be durable.
   Log& group(std::uint64_t durable) { return put(durable, 0); }
   Log& restart(std::uint64_t void_from, std::uint64_t durable) { return put(durable, void_from); }
-  /// One that was issued and cannot be read.
+  /// A group that was issued and cannot be read.
   Log& lost() {
     ++next_;
     position_ += kBlockBytes;

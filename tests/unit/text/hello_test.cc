@@ -62,7 +62,7 @@ TEST(LargeFrames, OfManyConnectionsShareABound) {
   for (int i = 0; i < 6; ++i) {
     RawClient& client = clients.emplace_back(server.port());
     ASSERT_TRUE(client.ask("HELLO max_frame=2000000").starts_with("OK"));
-    // Half of it: whoever has no room is not read.
+    // Send only half of the frame: the server does not read from a connection that has no room in the budget.
     const std::string bytes = frame(kLargePut);
     client.send_without_waiting(std::string_view(bytes).substr(0, bytes.size() / 2));
   }

@@ -68,7 +68,7 @@ const std::map<Verb, std::string>& requests() {
   return all;
 }
 
-/// What GRANT says to give each right that the verb needs.
+/// The arguments of GRANT for each ACL that the verb needs.
 std::vector<std::string> grants_for(const RequiredAcls& needs) {
   std::vector<std::string> grants;
   const auto add = [&](const std::optional<Operation>& operation, const char* resource) {
@@ -154,7 +154,7 @@ TEST_F(AuthorizerTest, SaysTheSameOfTopicsThatAreThereAndOfOthers) {
 TEST_F(AuthorizerTest, ListsAllTopicsOnlyToAUserWhoIsDeniedNone) {
   set_user("alice");
   Caller alice = caller("alice");
-  grant("alice", "read topics=*");  // those whose names begin with a star
+  grant("alice", "read topics=*");  // the topics whose names begin with a star
   EXPECT_FALSE(front_.authorizer.may_see_topic(alice, metadata::kAny));
   grant("alice", "read topic=*");
   EXPECT_TRUE(front_.authorizer.may_see_topic(alice, metadata::kAny));
@@ -245,7 +245,7 @@ TEST_F(AuthorizerTest, LetsUsersChangeTheirOwnPasswordAndNoMore) {
   EXPECT_FALSE(allows("alice", "SETUSER bob" + password));
   EXPECT_FALSE(allows("alice", "SETUSER alice admin=1" + password));
   EXPECT_FALSE(allows("alice", "SETUSER alice" + password + " admin=1"));
-  EXPECT_FALSE(allows("alice", "SETUSER alice new=1 scram-sha-256=4096:AAAA:AAAA:AAAA"));  // after it was deleted
+  EXPECT_FALSE(allows("alice", "SETUSER alice new=1 scram-sha-256=4096:AAAA:AAAA:AAAA"));  // as if alice was deleted
   EXPECT_FALSE(allows("alice", "SETUSER alice rate=0"));
 }
 

@@ -48,7 +48,7 @@ class Transactions : public testing::Test {
     start_leader();
   }
 
-  /// It knows nothing but the log and the metadata.
+  /// Starts a leader that knows nothing but the log and the metadata.
   void start_leader() {
     leader_.reset();
     producers_.emplace(loop_, sealed_, handover_, leaders_view_, partition_->id, Offset(log_.size()),
@@ -113,7 +113,7 @@ class Transactions : public testing::Test {
                [&](auto done) { coordinator_.admit(client.message(), {partition_->id}, adds, done); })
         .at(0);
   }
-  /// Protocol v2.
+  /// Writes as a client of transaction protocol v2.
   void write(Client& client) {
     constexpr std::size_t kLowAttributesAt = 22;
     client.ticket = admit(client, true).value();

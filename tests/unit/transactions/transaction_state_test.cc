@@ -45,7 +45,7 @@ class TransactionState : public testing::Test {
   }
   ConsumerGroupPtr group() { return find_consumer_group(*cluster_.view(), "g"); }
 
-  /// Of the id's current producer.
+  /// A change by the current producer of the transactional id `name`.
   Change by(const std::string& name) {
     Change change;
     *change.mutable_producer() = producer_message(name, id(name) ? id(name)->producer : ProducerEpoch());
@@ -82,7 +82,7 @@ class TransactionState : public testing::Test {
     for (const AbortEntry& entry : stored) entry.write(*marked.add_stored());
     return apply(change);
   }
-  /// In the transaction of `name`, if there is one.
+  /// Commits the offset in the transaction of `name`, if there is one.
   Status commit_offset(const std::string& name, std::uint64_t offset) {
     Command command;
     auto& change = *command.mutable_commit_offsets()->add_changes();
@@ -217,7 +217,7 @@ TEST_F(TransactionState, TheAbortIndexFindsEveryRangeWhileItsRootStaysSmall) {
         {id("x")->producer.id, Offset(marker - 1 - random() % (serial % 100 == 0 ? marker : 9)), Offset(marker)});
     const AbortEntries stored = sealed::entries_to_store(*in(a_)->aborts);
     appendixes[Offset(marker)] = sealed::encode_abort_entries(stored);
-    const bool leader_lost = serial % 7 == 0;  // the next one does not know what the marker has stored
+    const bool leader_lost = serial % 7 == 0;  // the next leader does not know what the marker has stored
     ASSERT_TRUE(mark(a_, serial, all.back(), leader_lost ? AbortEntries() : stored));
     ASSERT_LT(in(a_)->aborts->size(), 3 * sealed::kAbortIndexFanout);
   }
