@@ -43,7 +43,7 @@ struct CodecOptions {
   std::vector<std::string> topics;
   std::string payload;
   std::uint64_t records = 0;          ///< records in each topic at the start: the highest offset that a COMMIT may name
-  std::string register_options = {};  ///< after "REGISTER <topic>"; walrusd only
+  std::string register_options = {};  ///< appended to "REGISTER <topic>"; walrusd only
 };
 
 /// The text protocol of walrusd.
@@ -55,7 +55,7 @@ std::unique_ptr<Codec> make_redis_codec(const CodecOptions& options);
 /// considers it stored (https://docs.nats.io/reference/reference-protocols/nats-protocol).
 std::unique_ptr<Codec> make_nats_codec(const CodecOptions& options);
 
-/// By the name of the kind of server: "walrus", "redis" or "nats".
+/// `peer` names the kind of server: "walrus", "redis" or "nats".
 std::unique_ptr<Codec> make_codec(std::string_view peer, const CodecOptions& options);
 
 }  // namespace walrus::bench

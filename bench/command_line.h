@@ -22,7 +22,7 @@ struct LoadCommand {
   std::string topic_prefix = "bench";
   std::size_t record_bytes = 100;
   std::uint64_t prefill = 0;     ///< records that are written before the run, without measuring
-  std::string register_options;  ///< after "REGISTER <topic>"
+  std::string register_options;  ///< appended to "REGISTER <topic>"
   LoadPlan plan;
   Format format = Format::kTable;
   std::string plot;  ///< the file for a chart of the run; empty: none

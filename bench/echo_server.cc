@@ -38,7 +38,7 @@ class Peer {
 
   bool blocked() const { return sent_ < out_.size(); }
 
-  /// False when the connection is over.
+  /// Returns false when the connection has ended.
   bool serve() { return (blocked() || receive()) && reply(); }
 
   bool reply() {

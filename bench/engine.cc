@@ -65,7 +65,7 @@ Result<double> raw_writes(const EnginePlan& plan, const std::filesystem::path& d
   return static_cast<double>(raw.writes) / raw.seconds;
 }
 
-/// In the order in which a round runs them. Rows that are compared are next to each other.
+/// The cases, in the order in which a round runs them. Rows that are compared are next to each other.
 const std::vector<Case>& cases() {
   static const std::vector<Case> all = {
       {"durable-1", "raw", "records/s", raw_writes},

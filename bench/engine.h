@@ -18,7 +18,7 @@ namespace walrus::bench {
 
 struct EnginePlan {
   std::filesystem::path directory = ".";
-  std::chrono::nanoseconds duration{std::chrono::seconds(3)};  ///< of each measurement
+  std::chrono::nanoseconds duration{std::chrono::seconds(3)};  ///< the length of each measurement
   std::size_t rounds = 3;
   std::vector<std::string> only;  ///< names of workloads; empty: all
   unsigned shards = 1;
@@ -29,7 +29,7 @@ struct EnginePlan {
 struct EngineRow {
   std::string workload;
   std::string system;  ///< "walrus", "rocksdb" or "raw"
-  std::string unit;    ///< of the values: "records/s" or "bytes/s"
+  std::string unit;    ///< the unit of the values: "records/s" or "bytes/s"
   std::vector<double> rounds;
   std::string skipped;  ///< why there are no rounds
 

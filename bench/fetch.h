@@ -29,10 +29,10 @@ struct FetchPlan {
 
 struct FetchResult {
   LoadResult load;
-  std::uint64_t bytes = 0;  ///< of the values of the records
+  std::uint64_t bytes = 0;  ///< total size of the records' values
 };
 
-/// `on_status` as for run_load(). The error is kCannotConnect.
+/// Calls `on_status` as run_load() does. The error is kCannotConnect.
 client::Result<FetchResult> run_fetch(const FetchPlan& plan, const std::function<void(const LoadStatus&)>& on_status);
 
 }  // namespace walrus::bench

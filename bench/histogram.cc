@@ -8,7 +8,7 @@ namespace walrus::bench {
 namespace {
 
 constexpr unsigned kLinearBits = 7;
-constexpr std::uint64_t kLinear = 1U << kLinearBits;  // buckets per power of two
+constexpr std::uint64_t kLinear = 1U << kLinearBits;  // histogram buckets per power of two
 constexpr unsigned kValueBits = 40;
 // Values below kLinear have a bucket each; every further power of two has kLinear buckets.
 constexpr std::size_t kBuckets = (kValueBits - kLinearBits + 1) * kLinear;

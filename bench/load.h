@@ -38,7 +38,7 @@ struct LoadPlan {
   double get_share = 0;  ///< the share of requests that are GETs; the rest are `write`
   RequestKind write = RequestKind::kPut;
   double rate = 0;                          ///< requests per second altogether; 0: closed loop
-  std::uint64_t requests = 0;               ///< end after this number; 0: after `duration`
+  std::uint64_t requests = 0;               ///< the run ends after this many requests; 0: after `duration`
   const std::atomic<bool>* stop = nullptr;  ///< another thread sets it to end the run
   std::chrono::nanoseconds warmup{0};
   std::chrono::nanoseconds duration{std::chrono::seconds(5)};
@@ -57,7 +57,7 @@ struct LoadResult {
   Histogram latency;
   std::vector<std::uint64_t> series;  ///< `done` per kSeriesInterval
   std::map<std::string, std::uint64_t> errors;
-  double client_cpu_seconds = 0;  ///< user and system, of the whole run, including warm-up and drain
+  double client_cpu_seconds = 0;  ///< user and system time of the whole run, including warm-up and drain
 };
 
 /// Adds `count` answers that came `since_begin` after the start of the measured time.

@@ -15,7 +15,7 @@ namespace walrus::bench {
 
 /// The times of a run, the same for all its workers.
 struct LoadClock {
-  Nanoseconds begin = 0;  ///< of the measured time
+  Nanoseconds begin = 0;  ///< the start of the measured time
   Nanoseconds end = 0;
 };
 
@@ -27,7 +27,7 @@ struct SharedCounters {
 
 class LoadWorker {
  public:
-  /// `share`: this worker's part of the plan's rate and number of requests.
+  /// This worker's part of the plan's rate and number of requests.
   struct Share {
     double rate = 0;
     std::uint64_t requests = 0;  ///< 0: no limit
@@ -42,7 +42,7 @@ class LoadWorker {
   void run();
 
   const SharedCounters& counters() const { return shared_; }
-  /// After run().
+  /// Call it after run().
   LoadResult& result() { return result_; }
   Nanoseconds finished_at() const { return finished_at_; }
 
@@ -79,7 +79,7 @@ class LoadWorker {
   std::size_t live_lanes_ = 0;
   double interval_ns_ = 0;  // open loop: time between two requests
   std::uint64_t issued_ = 0;
-  std::uint64_t scheduled_ = 0;  // open loop: issued since first_due_
+  std::uint64_t scheduled_ = 0;  // open loop: requests issued since first_due_
   std::uint64_t in_flight_ = 0;
   Nanoseconds first_due_ = 0;
   std::minstd_rand random_;

@@ -17,7 +17,7 @@ namespace walrus::bench {
 
 struct RawSyncPlan {
   std::filesystem::path directory = ".";
-  std::size_t bytes = 4096;  ///< of a write; a multiple of 512
+  std::size_t bytes = 4096;  ///< the size of a write; a multiple of 512
   std::size_t depth = 1;
   std::size_t file_bytes = 64 * 1024 * 1024;
   std::chrono::nanoseconds duration{std::chrono::seconds(5)};

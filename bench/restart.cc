@@ -97,7 +97,7 @@ void write(const RestartPlan& plan, std::vector<store::Topic>& topics, std::size
   if (plan.synced && found < shared.acknowledged) {
     give_up(shared, fmt::format("{} records were acknowledged, {} are there", shared.acknowledged.load(), found));
   }
-  // Records that are there without an acknowledgement count as acknowledged from here on.
+  // Recovered records that were never acknowledged count as acknowledged from here on.
   shared.acknowledged = found;
   std::vector<std::thread> writers;
   const std::size_t count = std::min(kWriters, plan.topics);

@@ -20,7 +20,7 @@ namespace walrus::bench {
 
 struct RestartPlan {
   std::filesystem::path directory = ".";  ///< a new directory below it holds the data until the end
-  std::uint64_t bytes = 10'000'000'000;   ///< of records, before the first kill
+  std::uint64_t bytes = 10'000'000'000;   ///< bytes of records to write before the first kill
   std::uint64_t bytes_per_round = 1'000'000'000;
   std::size_t topics = 100;
   std::size_t record_bytes = 1000;

@@ -57,7 +57,7 @@ void bm_walk(benchmark::State& state) {
 BENCHMARK(bm_walk)->Arg(100)->Arg(1024);
 
 std::string compress(std::string_view bytes, storage::Codec codec) {
-  std::string to(bytes.size() + 4096, '\0');  // the data compressed here never grows by more
+  std::string to(bytes.size() + 4096, '\0');  // compression adds at most 4096 bytes to the data used here
   std::size_t size = 0;
   if (codec == storage::Codec::kGzip) {
     z_stream stream = {};

@@ -28,7 +28,7 @@ func newGroup(client *kgo.Client, configs map[string]string) string {
 	}
 	request := kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{group}}
 	check(kerr.ErrorForCode(must(request.RequestWith(ctx, client)).Resources[0].ErrorCode))
-	time.Sleep(300 * time.Millisecond) // Kafka's broker applies them after the response
+	time.Sleep(300 * time.Millisecond) // Kafka's broker applies the configs after the response
 	return group.ResourceName
 }
 
@@ -114,7 +114,7 @@ func share(admin *kadm.Client) map[string]float64 {
 	}
 	await("the first records", func() bool { return confirmed.Load() >= total/5 })
 	began, before := time.Now(), confirmed.Load()
-	// The last acknowledgements go with fetches that wait in vain.
+	// The last acknowledgements travel with fetches that wait for records and get none.
 	await("the other records", func() bool { return confirmed.Load() >= total-5000 })
 	rate := float64(confirmed.Load()-before) / time.Since(began).Seconds()
 	stop()
