@@ -97,8 +97,8 @@ class SimStore {
     return world.run_until([&] { return segment.durable_end() == segment.end() || !segment.status(); }, 60s) &&
            segment.durable_end() == segment.end();
   }
-  /// Runs the store until nothing is left to do: flushes of durable data that is due for the segment files, pre-
-  /// writing, and the mark at the end of the log.
+  /// Runs the store until nothing is left to do: flushes of durable data that is due for the segment files,
+  /// pre-writing, and the mark at the end of the log.
   void finish_writes() { world.run_for(2s); }
 
   Result<Batches> read(Segment& segment, Offset from, Offset limit, std::size_t max_bytes = 64 * limits::kKiB) {
