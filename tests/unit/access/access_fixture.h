@@ -1,4 +1,4 @@
-// A cluster with users, and the gate of one loop.
+// A cluster with users, and the AuthContext of one loop.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -31,7 +31,7 @@ class AccessTest : public testing::Test {
                                *user.add_credentials());
     apply(command);
   }
-  /// As GRANT and REVOKE have it.
+  /// Grants or revokes the ACLs in `text`, which has the syntax of GRANT and REVOKE.
   void grant(const std::string& user, const std::string& text, bool revoke = false) {
     const auto acls = text::parse_acls(user, text);
     ASSERT_TRUE(acls) << acls.error().message();
@@ -54,7 +54,7 @@ class AccessTest : public testing::Test {
     world_.run_for(std::chrono::milliseconds(1));
   }
 
-  /// Logged in with the password that the user has now, if it is one.
+  /// A caller that has logged in with the current password of `user`, if that user exists.
   Caller caller(const std::string& user) const {
     const auto& users = front_.authorizer.access()->users;
     const auto found = users.find(user);

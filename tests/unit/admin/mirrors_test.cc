@@ -26,7 +26,7 @@ class PausedMirror : public testing::Test {
     EXPECT_TRUE(cluster_.apply(command).status);
   }
 
-  /// Also keeps what is logged meanwhile.
+  /// Resumes the mirror, and keeps what is logged meanwhile.
   Status resume() {
     const Call call{.metadata = client_,
                     .authorizer = nullptr,

@@ -127,7 +127,7 @@ class BackedUpCluster : public testing::Test {
   testing_fakes::FakeMetadataClient client_{cluster_, loop_};
   object_store::SimBucket objects_;
   BucketCounters counters_;
-  metadata::StoredCheckpoint checkpoint_;  // the last that has begun
+  metadata::StoredCheckpoint checkpoint_;  // the latest checkpoint that has begun
   std::uint64_t id_ = 0;                   // of the topic's partition
 
  private:

@@ -16,7 +16,7 @@ namespace {
 
 class CheckpointPlan : public BackedUpCluster {
  protected:
-  /// "start..end", and what the checkpoint would do about the rest.
+  /// The checkpoint's range as "start..end", and whether it waits for the rest, gives up or is torn.
   std::string reach() {
     const CheckpointProgress progress = update();
     const metadata::StoredCheckpoint::Range& range = checkpoint_.ranges(0);
@@ -196,7 +196,7 @@ TEST_F(RestoredState, IsNotMadeOfDamagedBytesOrThoseOfANewerVersion) {
   EXPECT_EQ(decode_checkpoint(encode_checkpoint(checkpoint_)).error().code, ErrorCode::kUnsupported);
 }
 
-/// A complete checkpoint has the partition up to 10, with an open transaction. It is behind in the next one.
+/// A complete checkpoint has the partition up to 10, with an open transaction. The partition is behind in the next one.
 class TornCheckpoint : public CheckpointPlan {
  protected:
   TornCheckpoint() {

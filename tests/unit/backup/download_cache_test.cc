@@ -20,7 +20,7 @@ using testing::ElementsAre;
 class DownloadCacheTest : public BackedUpCluster {
  protected:
   static constexpr std::size_t kExtentBytes = 10'000;
-  static constexpr std::size_t kBound = 25'000;  // two fit; one may be a prefetched one
+  static constexpr std::size_t kBound = 25'000;  // two extents fit; one of them may be prefetched
 
   DownloadCacheTest() {
     objects_.refuses = [this](const object_store::Request& request) {

@@ -127,7 +127,7 @@ TEST(UploadedBlock, GivesConsecutiveBatchesWithinTheLimitsButAtLeastOne) {
     std::uint64_t from;
     std::uint64_t limit;
     std::size_t max_bytes;
-    std::vector<std::uint64_t> bases;  // none: corrupt
+    std::vector<std::uint64_t> bases;  // empty: the index is corrupt
   };
   for (const Case& each : std::vector<Case>{{whole, 10, 99, 9 * one, {10, 12, 14}},
                                             {whole, 13, 99, 9 * one, {12, 14}},

@@ -54,7 +54,7 @@ class BucketSweep : public BackedUpCluster {
     });
   }
 
-  /// Of the open segment. The metadata does not know of it yet.
+  /// Writes a shared upload of the open segment. The metadata does not know of the upload yet.
   metadata::Upload write_shared(std::uint64_t end) {
     metadata::Upload upload = uploaded_;
     upload.set_segment(1);

@@ -5,7 +5,7 @@
 namespace walrus {
 namespace {
 
-/// How often it was said to be worth it, in `chances`, when it always ends like this.
+/// How many of `chances` calls of should_try() return true, if each try has the outcome `pays`.
 int tries(AdaptiveChoice& choice, int chances, bool pays) {
   int tried = 0;
   for (int i = 0; i < chances; ++i) {
@@ -26,7 +26,7 @@ TEST(AdaptiveChoice, WhatNeverPaysOffIsTriedRarerAndRarer) {
   const int first = tries(choice, 10'000, false);
   const int later = tries(choice, 10'000, false);
   EXPECT_LT(first, 20);
-  EXPECT_GE(later, 1);  // it may have changed
+  EXPECT_GE(later, 1);  // it may pay off by now
   EXPECT_LE(later, 3);
 }
 

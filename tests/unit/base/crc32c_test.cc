@@ -8,7 +8,7 @@
 namespace walrus {
 namespace {
 
-/// Bit by bit from the reflected Castagnoli polynomial.
+/// Computes the CRC bit by bit from the reflected Castagnoli polynomial.
 std::uint32_t slow_crc32c(std::string_view bytes) {
   std::uint32_t crc = 0xffffffff;
   for (const char byte : bytes) {

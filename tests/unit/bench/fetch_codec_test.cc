@@ -19,7 +19,7 @@ std::string request_of(FetchCodec& codec) {
   return out;
 }
 
-/// Nothing comes of any part of `reply`, and this of the whole.
+/// Decodes the whole `reply`, after checking that no shorter prefix of it is decoded.
 Fetched fetched_of(FetchCodec& codec, const std::string& reply) {
   Fetched fetched;
   for (std::size_t cut = 0; cut < reply.size(); ++cut) {

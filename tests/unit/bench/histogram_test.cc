@@ -10,7 +10,7 @@
 namespace walrus::bench {
 namespace {
 
-/// The value at the rank, from all values sorted.
+/// The exact percentile, found by sorting all values.
 std::uint64_t exact_percentile(std::vector<std::uint64_t> values, double share) {
   std::ranges::sort(values);
   const auto rank = static_cast<std::size_t>(std::ceil(share * static_cast<double>(values.size()) - 1e-9));

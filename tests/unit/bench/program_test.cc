@@ -130,7 +130,7 @@ TEST(BenchProgram, TheEchoServerCanWriteBeforeItAnswers) {
 }
 
 TEST(BenchProgram, RawSyncMeasuresAndLeavesNothingBehind) {
-  // Not below /tmp, which may be a tmpfs: the disk that the build lies on.
+  // Uses the disk of the build, because /tmp may be a tmpfs.
   std::string directory = std::filesystem::current_path() / "raw-sync-XXXXXX";
   ASSERT_NE(::mkdtemp(directory.data()), nullptr);
   const Outcome outcome =

@@ -104,7 +104,7 @@ class BrokerTest : public testing::Test {
     run();
   }
   std::vector<std::string> replies() const { return client_->replies(); }
-  /// "(none)" as long as there is none.
+  /// The reply in `slot`, or "(none)" until it has come.
   std::string reply(std::uint64_t slot) const {
     const auto found = client_->answers.find(slot);
     return found == client_->answers.end() ? "(none)" : found->second;

@@ -182,7 +182,7 @@ TEST_F(BrokerTest, GivesUpOnEachQuestionInItsOwnTimeWhenMoreKeepComing) {
   create("logs");
   for (int i = 0; i < 8; ++i) {
     network_.hold_replies();
-    world_.run_for(1s);  // those before it are asked again
+    world_.run_for(1s);  // the earlier requests are retried
     submit(2, Verb::kState, "logs");
     run();
     network_.release_replies(Error{ErrorCode::kUnavailable, "too few replicas answer"});

@@ -18,7 +18,7 @@ constexpr std::uint64_t kRecords = 40;
 
 std::string value_of(std::uint64_t offset) { return "value " + std::to_string(offset); }
 
-/// Forty records in batches of four, a codec each, over several segments.
+/// Forty records over several segments, in batches of four. Each batch is compressed with one of the codecs.
 class CompressedTest : public BrokerTest {
  protected:
   CompressedTest() : BrokerTest(3, 12) {

@@ -32,7 +32,7 @@ class FinishedBatches : public BrokerTest {
     if (producer) builder.set_producer(*producer);
     return builder.finish(Offset(0));
   }
-  /// Its answer comes as the answer of a slot.
+  /// Sends a batch through node `at`. Returns the slot in which its answer will come.
   std::uint64_t send(std::size_t at, std::uint32_t records, const std::optional<ProducerStamp>& producer = {},
                      std::optional<std::weak_ptr<const void>> owner = {}, const std::string& topic = "logs") {
     const std::uint64_t slot = next_slot_++;
@@ -132,7 +132,8 @@ TEST_F(FinishedBatches, OfAKafkaProducerNeedNoRegistration) {
   EXPECT_EQ(write(2, 1, kafka(7, 0, 8)), error_text(ErrorCode::kProducerFenced));
 }
 
-/// I10 within the window, whatever node a batch goes through, and however often it is sent: rolls every 10 records.
+/// Invariant I10: a batch within the window is stored once, whatever node it goes through and however often it is sent.
+/// The partition rolls every 10 records.
 TEST_F(FinishedBatches, OfKafkaProducersAreStoredOnceAcrossRolls) {
   const auto seed = static_cast<unsigned>(testing::UnitTest::GetInstance()->random_seed()) + 20261220u;
   SCOPED_TRACE(seed);
@@ -162,7 +163,7 @@ TEST_F(FinishedBatches, OfKafkaProducersAreStoredOnceAcrossRolls) {
     }
     const std::uint32_t records = 1 + random() % 4;
     const ProducerStamp stamp = kafka(id, producer.epoch, producer.next);
-    const std::uint64_t lost = random() % 4 == 0 ? send(through, records, stamp) : 0;  // its answer comes to nobody
+    const std::uint64_t lost = random() % 4 == 0 ? send(through, records, stamp) : 0;  // nobody reads this answer
     const std::string offset = write(1 + random() % 3, records, stamp);
     ASSERT_TRUE(std::isdigit(offset[0]) != 0) << offset;
     if (lost != 0) settle();
@@ -181,7 +182,7 @@ TEST_F(FinishedBatches, OfKafkaProducersAreStoredOnceAcrossRolls) {
   }
 }
 
-/// Parts of a record that the text protocol cannot say.
+/// Covers the parts of a record that the text protocol cannot express.
 TEST_F(FinishedBatches, AreDeadLettersWithAllPartsOfTheirRecords) {
   const std::string long_name(70'000, 'n');
   storage::BatchBuilder builder;

@@ -142,7 +142,7 @@ class KafkaBatchesTest : public BrokerTest {
     return page;
   }
 
-  /// All pages until an empty one.
+  /// Reads pages until one is empty.
   template <class NextPage>
   std::vector<Seen> read_all(NextPage next_page) {
     std::vector<Seen> all;

@@ -157,7 +157,7 @@ class RandomReads {
     return synced > segment.replicas.size() / 2;
   }
 
-  /// A client goes away, and another one goes on at its positions, elsewhere.
+  /// Sometimes a client goes away, and another one continues elsewhere from its positions.
   void vanish() {
     if (random_.below(5) != 0) return;
     Consumer& consumer = consumers_[random_.below(consumers_.size())];

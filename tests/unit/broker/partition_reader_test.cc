@@ -22,7 +22,7 @@ class PartitionReaderTest : public BrokerTest {
   }
 
   PartitionReader& reader(std::size_t at) { return *readers_[at - 1]; }
-  /// What the read answers, once it does.
+  /// Starts a read. The result is filled in when the read completes.
   std::shared_ptr<Parts> read(std::size_t at, std::vector<PartitionReader::PartitionRead> places,
                               PartitionReader::Bounds bounds = {}) {
     if (bounds.max_bytes == 0) bounds.max_bytes = 1'000'000;

@@ -27,7 +27,7 @@ class ViewChangeTest : public testing::Test {
     ASSERT_TRUE(cluster_.apply(command).status);
     now_ = cluster_.view();
   }
-  /// Buckets whose topics have to look at the new view.
+  /// The number of stripes whose topics have to look at the new view.
   std::size_t concerned() const {
     const ViewChange change(*before_, *now_);
     return static_cast<std::size_t>(std::ranges::count_if(std::views::iota(std::size_t{0}, metadata::View::kStripes),

@@ -158,7 +158,7 @@ TEST_F(Writes, ATopicWithABoundIsWrittenAsSlowlyAndNothingIsRefused) {
   run_seconds(5);
   EXPECT_GE(replies().size(), 40u);
   EXPECT_LE(replies().size(), 65u);
-  run_seconds(7);  // longer in all than a request may be held for want of a leader
+  run_seconds(7);  // longer in total than a request may wait for a leader
   EXPECT_EQ(replies(), Replies(100, "OK"));
 }
 

@@ -21,7 +21,7 @@ using testing::ElementsAre;
 
 class Rewriting : public testing::Test {
  protected:
-  /// A letter for each record, which is its key; a capital is the tombstone of that key, and '-' has none.
+  /// `keys` has a letter for each record, which is its key. A capital is a tombstone; '-' is a record without a key.
   void write(std::string_view keys, std::int64_t producer = -1, std::uint16_t attributes = 0) {
     storage::BatchBuilder builder;
     if (producer >= 0) builder.set_producer(producer, 3, static_cast<std::int32_t>(end_.value()));
@@ -43,7 +43,7 @@ class Rewriting : public testing::Test {
     log_.emplace_back(std::move(batch));
   }
 
-  /// One pass; returns how far it has come.
+  /// Runs one pass, and returns the offset that it has reached.
   Offset clean(const RecordFilter::Bounds& bounds = {}, std::size_t keys = 100) {
     RecordFilter filter(*KeyMap::make(KeyMap::bytes_for(keys), {1, 2}), bounds);
     for (const SharedBytes& batch : log_) EXPECT_TRUE(filter.full() || filter.learn(batch, budget_));
