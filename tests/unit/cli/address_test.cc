@@ -1,4 +1,4 @@
-// Addresses as people and their tools hand them over, in --addr, WALRUS_ADDR and to the client library.
+// The forms of addresses that people and their tools pass in --addr, in WALRUS_ADDR and to the client library.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

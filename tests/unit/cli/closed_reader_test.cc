@@ -26,7 +26,7 @@ class ClosedReader : public ::testing::Test {
     words.insert(words.begin(), {"--addr", server_.address()});
     return words;
   }
-  /// 1,000,000 bytes and more, ten to a record with its newline.
+  /// Adds 1,000,000 bytes of output: ten for each record with its newline.
   void add_many() { log_.add(std::vector<std::string>(100'000, "123456789")); }
 
   FakeLog log_;

@@ -35,7 +35,7 @@ TEST(CommandLine, WhatIsWrongIsSaidOnStderrWithStatusTwo) {
       {"topic", "delete", "", "--yes"},
       {"topic", "trim", "logs", "@2199-01-01"},
   };
-  const FakeServer server;  // that of a mistake which is not noticed
+  const FakeServer server;  // a mistake that goes unnoticed would connect here
   for (std::vector<std::string> arguments : mistakes) {
     if (arguments.front() != "--addr") arguments.insert(arguments.begin(), {"--addr", server.address()});
     const Outcome outcome = run_program(arguments);

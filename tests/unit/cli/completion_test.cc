@@ -15,7 +15,7 @@
 namespace walrus::testing {
 namespace {
 
-/// What bash offers after "walrus-cli get <typed>" where these are the topics, one a line.
+/// What bash offers after "walrus-cli get <typed>" if the cluster has `topics`, one on each line.
 std::string offered(const std::string& typed, const std::string& topics) {
   const test::TempDir directory;
   std::ofstream(directory / "topics") << "TOPIC\n" << topics;
@@ -45,7 +45,7 @@ using Action = FakeServer::Action;
 
 constexpr std::string_view kReady = "ready> ";
 
-/// A shell at work with the completion, and two clusters: that of the command line, and that of WALRUS_ADDR.
+/// A shell with the completion loaded, and two clusters: one named on the command line, and one in WALRUS_ADDR.
 class TabKey : public ::testing::Test {
  protected:
   TabKey() {
@@ -65,13 +65,13 @@ class TabKey : public ::testing::Test {
             "PS1=" + std::string(kReady)};
   }
 
-  /// Types a line up to the tab, and looks for what it adds.
+  /// Types `line` and a tab, and expects the completion to add `added`.
   void expect_added(Terminal& shell, const std::string& line, const std::string& added) {
     shell.type("walrus-cli " + line);
     ASSERT_TRUE(shell.shows(line)) << line;
     shell.type("\t");
     EXPECT_TRUE(shell.shows(added)) << line;
-    shell.type("\x15");  // forget the line
+    shell.type("\x15");  // Ctrl-U clears the line
   }
 
   void expect_names_of_the_cluster_in_the_line(Terminal& shell) {

@@ -129,7 +129,7 @@ TEST_F(Consume, FollowOutlivesABrokenConnection) {
   EXPECT_EQ(program.read(2), "1\n");
   program.signal(SIGINT);
   const Outcome outcome = program.finish();
-  // Whether a question was on its way at that moment is a matter of timing; if so it is named.
+  // Whether a request was in flight at that moment depends on timing. If so, its unknown outcome is reported.
   const bool unknown = outcome.err.find("is unknown") != std::string::npos;
   EXPECT_EQ(outcome.status, unknown ? 7 : 0) << outcome.err;
   EXPECT_EQ(server_.connections(), 2U);

@@ -1,5 +1,5 @@
-// One topic with groups, as FETCH, READ, COMMIT, SEEK and CURSORS know it: for a FakeServer, which has none of them.
-// Any thread.
+// One topic with groups, for FETCH, READ, COMMIT, SEEK and CURSORS, which a FakeServer does not implement. Any thread
+// may call it.
 #pragma once
 
 #include <cstdint>
@@ -16,10 +16,10 @@ namespace walrus::testing {
 class FakeLog {
  public:
   void add(std::vector<std::string> records);
-  /// Where a group stands; GET's cursor is "_shared".
+  /// The position of a group. GET's cursor is the group "_shared".
   std::uint64_t place_of(const std::string& group) const;
   void move(const std::string& group, std::uint64_t offset);
-  /// How the server answers one of these verbs, and anything else as it does.
+  /// The server's action for a request with one of these verbs. Other requests are left to the server.
   FakeServer::Action answer(std::string_view request);
 
  private:

@@ -19,7 +19,7 @@ using ::testing::AllOf;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-/// A node's directory with one open segment of two batches, written as the engine lays it down.
+/// A node's directory with one open segment of two batches, in the storage engine's format.
 class Inspect : public ::testing::Test {
  protected:
   void SetUp() override {

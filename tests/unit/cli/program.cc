@@ -85,7 +85,7 @@ Program::~Program() {
 void Program::write(std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t written = ::write(in_, bytes.data(), bytes.size());
-    if (written < 0) return;  // it ended early; the test looks at why
+    if (written < 0) return;  // the program has ended early; the test checks why
     bytes.remove_prefix(static_cast<std::size_t>(written));
   }
 }

@@ -14,8 +14,8 @@ struct Outcome {
   std::string err;
 };
 
-/// It runs with pipes to its standard streams and a home directory of its own. stdin is closed, stdout is
-/// read and the process reaped at the latest by finish(), which the destructor does not do: it kills.
+/// The program runs with pipes to its standard streams and its own home directory. finish() closes stdin, reads stdout
+/// and reaps the process. The destructor does not call finish(): it kills the process.
 class Program {
  public:
   explicit Program(const std::vector<std::string>& arguments, bool non_blocking_stdout = false);
@@ -26,9 +26,9 @@ class Program {
   void write(std::string_view bytes);
   void close_stdin();
   void close_stdout();
-  /// Reads stdout until `bytes` of it have come, or its end.
+  /// Reads stdout until `bytes` bytes have come or the stream ends.
   std::string read(std::size_t bytes);
-  /// Reads stderr until `text` has come, or its end.
+  /// Reads stderr until `text` has come or the stream ends.
   bool wait_for_error(std::string_view text);
   void signal(int number);
   /// Closes stdin, takes the rest of both outputs and waits for the end.

@@ -62,7 +62,7 @@ TEST_F(Reading, AServerThatGoesAwayBehindRecordsIsNotTakenForNothingDone) {
                                          std::vector<std::string>{"tail", "logs", "--from", "0"}}) {
     auto server = std::make_unique<FakeServer>();
     server->set_script([this](std::string_view request) {
-      // One record at a time: the next question finds nobody.
+      // Serves one record at a time, so that the next request finds the server gone.
       const auto max = request.find(" max=");
       return log_.answer(max == request.npos ? request : std::string(request.substr(0, max)) + " max=1");
     });

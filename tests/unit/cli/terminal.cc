@@ -13,7 +13,7 @@
 namespace walrus::testing {
 namespace {
 
-/// As exec() wants them; they point into `words`.
+/// An array of pointers into `words`, as exec() takes it.
 std::vector<char*> pointers_to(std::vector<std::string>& words) {
   std::vector<char*> pointers;
   pointers.reserve(words.size() + 1);

@@ -11,16 +11,16 @@ namespace walrus::testing {
 
 class Terminal {
  public:
-  /// `variables` are all that the program has beside HOME and TERM; "NAME=VALUE".
+  /// `variables` are the program's whole environment besides HOME and TERM, each as "NAME=VALUE".
   Terminal(std::vector<std::string> command, std::vector<std::string> variables);
   ~Terminal();
   Terminal(const Terminal&) = delete;
   Terminal& operator=(const Terminal&) = delete;
 
   void type(std::string_view keys);
-  /// Reads until `text` is on the screen, or the end; true when it came. What was read up to there is done with.
+  /// Reads until `text` is on the screen (true) or the output ends. The output up to there is consumed.
   bool shows(std::string_view text);
-  /// Waits for the end; its exit status.
+  /// Waits for the program to end, and returns its exit status.
   int finish();
 
   const std::filesystem::path& home() const { return home_; }

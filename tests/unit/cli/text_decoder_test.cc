@@ -8,7 +8,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
-/// What comes out when the bytes come in pieces of this size; "error: …" when they are not understood.
+/// The decoder's output when `bytes` arrive in pieces of size `piece`; "error: …" if it cannot decode them.
 std::string decoded(std::string_view bytes, std::size_t piece, bool binary = false) {
   TextDecoder text(binary);
   std::string to;

@@ -27,7 +27,7 @@ ClientOptions options_for(const std::string& addresses) {
   return options;
 }
 
-/// To `first`, and from there to `second`.
+/// Options for a single connection, which goes to `first` and fails over to `second`.
 ClientOptions one_connection(const FakeServer& first, const FakeServer& second, std::chrono::milliseconds timeout) {
   ClientOptions options = options_for(first.address() + "," + second.address());
   options.connections = 1;
@@ -45,12 +45,12 @@ FakeServer::Script failing(std::string verb, int times, std::string answer) {
       };
 }
 
-/// Does this with all requests after the greeting.
+/// A script that takes `action` for every request except HELLO.
 FakeServer::Script greeted_then(Action action) {
   return [action](std::string_view request) { return request.starts_with("HELLO") ? Action{} : action; };
 }
 
-/// Says `left` when it goes.
+/// Appends "left" to `order` when it is destroyed.
 struct Local {
   ~Local() { order.push_back("left"); }
   std::vector<std::string>& order;
@@ -144,7 +144,7 @@ TEST(Client, ARequestIsGivenUpWhenItsTimeIsOver) {
 }
 
 TEST(Client, ManyThatAServerAnswersSlowlyAreGivenUpInTheirTime) {
-  std::atomic<int> served = 0;  // the server, which counts, ends first
+  std::atomic<int> served = 0;  // outlives the server, which increments it
   FakeServer server;
   server.add_topic("t");
   server.set_script([&served](std::string_view) -> Action {
@@ -238,7 +238,7 @@ TEST(Client, AFullQueueHoldsCallersBackUntilAnswersCome) {
 }
 
 TEST(Client, ItsOwnThreadIsNeverHeldBack) {
-  std::promise<void> attached;  // before the answer comes: else the callback runs here
+  std::promise<void> attached;  // delays the answer until the callback is attached; else it would run here
   FakeServer server;
   server.add_topic("logs");
   server.set_script([wait = attached.get_future().share()](std::string_view request) -> Action {

@@ -1,6 +1,6 @@
 // A server of the documented protocol inside the test's process: topics in memory, one thread, and a script that makes
-// it answer something else, nothing, or hang up. It knows no producer again: what is sent twice is there twice.
-// 127.0.0.1, a port of its own. Its functions may be called from any thread.
+// it answer something else, nothing, or hang up. It does not deduplicate: what a producer sends twice is stored twice.
+// It listens on its own port of 127.0.0.1. Its functions may be called from any thread.
 #pragma once
 
 #include <chrono>
@@ -27,12 +27,12 @@ std::string refusing_address();
 
 class FakeServer {
  public:
-  /// What the script makes of a request.
+  /// What the script tells the server to do with a request.
   struct Action {
     enum class Kind : std::uint8_t { kServe, kAnswer, kSilence, kHangUp };
     Kind kind = Kind::kServe;
     std::string answer{};
-    std::chrono::milliseconds latency{};  ///< the server is busy for so long first, and serves nobody else
+    std::chrono::milliseconds latency{};  ///< the server first blocks for this time, and serves nobody else
   };
   using Script = std::function<Action(std::string_view request)>;
 
@@ -49,12 +49,12 @@ class FakeServer {
   void add_topic(const std::string& topic, std::vector<std::string> records = {});
   /// All records of a topic, read or not.
   std::vector<std::string> records(const std::string& topic) const;
-  /// Their keys; empty for those that have none.
+  /// The keys of a topic's records; empty for a record without a key.
   std::vector<std::string> keys(const std::string& topic) const;
   std::vector<std::string> requests() const;
   std::size_t reads_from_sockets() const;
   std::size_t connections() const;
-  /// Closes every connection; new ones are taken.
+  /// Closes every connection. New connections are still accepted.
   void hang_up();
 
  private:

@@ -1,4 +1,4 @@
-// What a program hears when it uses the library wrongly.
+// The errors that a program gets when it misuses the library.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

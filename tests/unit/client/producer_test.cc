@@ -23,10 +23,10 @@ using namespace std::chrono_literals;
 using testing::FakeServer;
 using Action = FakeServer::Action;
 
-/// What a cluster knows of one producer in any number of topics: it takes what is next and knows what it has.
+/// A cluster's state for one producer in any number of topics: it stores the next batch and recognizes duplicates.
 class ProducerLog {
  public:
-  /// How an answer to a write fares; called with the number of the write, from 0.
+  /// Decides what happens to the answer to a write. It is called with the number of the write, from 0.
   std::function<Action(std::size_t write, Action honest)> mishap = [](std::size_t, Action honest) { return honest; };
 
   Action answer(std::string_view request) {
@@ -110,7 +110,7 @@ class ProducerTest : public ::testing::Test {
     options_.batch_bytes = 64;
   }
 
-  /// Numbers from 0 on, to one topic; each must be told its place.
+  /// Sends the numbers from 0 on to one topic. `told_` counts those whose reported offset equals the number.
   void send_numbers(Producer& producer, int count) {
     for (int i = 0; i < count; ++i) {
       producer.send("logs", {.value = std::to_string(i)}, [this, i](const Result<std::uint64_t>& offset) {
@@ -127,7 +127,7 @@ class ProducerTest : public ::testing::Test {
     EXPECT_EQ(told_, count);
   }
 
-  /// From `first`, which answers no write, on to `server_`.
+  /// Expects the producer to move on from `first`, which answers no write, and to deliver to `server_`.
   void expect_delivery_past(const FakeServer& first, std::chrono::milliseconds timeout) {
     options_.endpoints = parse_endpoints(first.address() + "," + server_.address()).value();
     options_.delivery_timeout = timeout;
@@ -137,7 +137,7 @@ class ProducerTest : public ::testing::Test {
     expect_numbers(10);
   }
 
-  /// Each in a batch of its own, all sent at once; empty: stored.
+  /// Sends all records at once, each in its own batch. Returns the error of each, or nullopt if it was stored.
   std::vector<std::optional<Error>> send_together(Producer& producer,
                                                   const std::vector<std::pair<std::string, std::string>>& records) {
     std::vector<std::optional<Error>> fates(records.size());
@@ -148,13 +148,13 @@ class ProducerTest : public ::testing::Test {
         });
       }
     });
-    (void)producer.flush();  // of the first one
+    (void)producer.flush();  // waits for record "0", whose callback sends the others
     (void)producer.flush();
     return fates;
   }
 
   ProducerLog log_;
-  FakeServer server_;  // ends first: it may still be answering
+  FakeServer server_;  // destroyed first: it may still be answering
   ProducerOptions options_;
   std::atomic<int> told_ = 0;
 };
@@ -320,7 +320,7 @@ TEST_F(ProducerTest, OneThatWasThoughtDeadDoesNotTakeItsNameBack) {
     if (request.starts_with("MPUT")) return {.kind = Action::Kind::kAnswer, .answer = "ERR outcome unknown: ?"};
     return log_.answer(request);
   });
-  log_.fence();  // its successor
+  log_.fence();  // as if a successor had started
   EXPECT_EQ(producer.write("logs", {.value = "late"}).get().error().kind, ErrorKind::kOutcomeUnknown);
   EXPECT_EQ(producer.write("logs", {.value = "later"}).get().error().kind, ErrorKind::kFenced);
   EXPECT_EQ(log_.epoch(), 2) << "the successor's";
@@ -403,7 +403,7 @@ TEST_F(ProducerTest, FlushWaitsForWhatCameBeforeItAndForNothingElse) {
   std::atomic<int> sent = 0;
   std::atomic<bool> go_on = true;
   std::function<void()> send_next;
-  Producer producer(options_);  // ends first: its end may still call send_next
+  Producer producer(options_);  // destroyed first: its destructor may still call send_next
   // Something is always in flight: each record sends the next one before it counts as done.
   send_next = [&] {
     if (++sent < kMax && go_on) producer.send("endless", {.value = "x"}, [&](const auto&) { send_next(); });
@@ -424,7 +424,7 @@ TEST_F(ProducerTest, ItsEndAnswersWhatIsLeft) {
     if (!std::exchange(told, true)) write_came.set_value();
     return {.kind = Action::Kind::kSilence};
   });
-  std::vector<ErrorKind> kinds;  // of one thread at a time
+  std::vector<ErrorKind> kinds;  // used by one thread at a time
   const auto note = [&](const Result<std::uint64_t>& offset) {
     ASSERT_FALSE(offset);
     kinds.push_back(offset.error().kind);
