@@ -31,7 +31,7 @@ class Assignors : public testing::Test {
                          same_subscribers ? common : some_members()});
     }
   }
-  /// The members of each partition. Checks that all partitions have some, and only subscribers.
+  /// The members that own each partition. Checks that every partition has owners, and that they are all subscribers.
   std::map<TopicPartition, std::vector<std::size_t>> owners(const Assignments& assignments) const {
     std::map<TopicPartition, std::vector<std::size_t>> found;
     for (std::size_t member = 0; member < kMembers; ++member) {

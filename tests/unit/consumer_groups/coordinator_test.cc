@@ -78,7 +78,7 @@ class CoordinatorTest : public testing::Test {
     auto started = std::make_unique<Node>(world_.make_loop("node"), state_, network_, id);
     former_.push_back(std::exchange(nodes_[id], std::move(started)));
   }
-  /// Its process ends, and the cluster finds out.
+  /// Ends the node's process, and lets the cluster find out.
   void crash(NodeId id) {
     nodes_.at(id)->loop.stop();
     network_.cut(id);
@@ -91,7 +91,7 @@ class CoordinatorTest : public testing::Test {
     command.mutable_set_node_state()->set_state(static_cast<std::uint32_t>(state));
     apply(command);
   }
-  /// As FindCoordinator says.
+  /// The coordinator that FindCoordinator would name.
   Coordinator& coordinator() { return *nodes_.at(metadata::coordinator_of(*state_.view(), kGroup))->coordinator; }
   NodeId where() { return metadata::coordinator_of(*state_.view(), kGroup); }
 
@@ -139,7 +139,7 @@ class CoordinatorTest : public testing::Test {
     return await<GroupError>(
         [&](auto done) { coordinator().heartbeat(kGroup, {.id = member.member}, member.generation, std::move(done)); });
   }
-  /// -1: none.
+  /// The committed offset, or -1 if there is none.
   std::int64_t committed() {
     const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(*state_.view(), kGroup);
     const metadata::ConsumerPosition* position = group == nullptr ? nullptr : group->positions.find(logs_);
@@ -151,7 +151,7 @@ class CoordinatorTest : public testing::Test {
   testing_fakes::FakeMetadata state_;
   testing_fakes::FakeNetwork network_;
   std::map<NodeId, std::unique_ptr<Node>> nodes_;
-  std::vector<std::unique_ptr<Node>> former_;  // the cluster state still refers to crashed ones
+  std::vector<std::unique_ptr<Node>> former_;  // crashed nodes, to which the cluster state still refers
   PartitionId logs_;
   int ids_ = 0;
 };
@@ -260,7 +260,7 @@ TEST_F(CoordinatorTest, ACoordinatorThatWasReplacedCannotCommit) {
   const JoinResponse member = join_and_sync();
   const NodeId old = where();
   Coordinator& isolated = *nodes_.at(old)->coordinator;
-  nodes_.at(old)->metadata.hold_back(true);  // it does not learn that the cluster takes it for lost
+  nodes_.at(old)->metadata.hold_back(true);  // the node does not learn that the cluster considers it down
   set_state(old, metadata::NodeState::kDown);
   const JoinResponse again = join_and_sync();
   ASSERT_EQ(commit(coordinator(), again.member, again.generation, 30), GroupError::kNone);
@@ -271,7 +271,7 @@ TEST_F(CoordinatorTest, ACoordinatorThatWasReplacedCannotCommit) {
 TEST_F(CoordinatorTest, ANodeThatRestartsWithAnOldViewAcknowledgesOnlyWhatIsStored) {
   Node restarted(world_.make_loop("node"), state_, network_, where());
   restarted.metadata.hold_back(true);
-  ASSERT_EQ(commit(coordinator(), "", -1, 10), GroupError::kNone);  // its previous process
+  ASSERT_EQ(commit(coordinator(), "", -1, 10), GroupError::kNone);  // by the node's previous process
   restarted.metadata.overtake_next([&] { restarted.metadata.hold_back(false); });
   EXPECT_EQ(commit(*restarted.coordinator, "", -1, 20), GroupError::kNotCoordinator);
   EXPECT_EQ(committed(), 10);
@@ -301,8 +301,9 @@ TEST_F(CoordinatorTest, ACleanStopCostsNoRebalance) {
 TEST_F(CoordinatorTest, AReplacedCoordinatorExpelsNoMemberOfItsSuccessor) {
   const auto beat = [&](Coordinator& at, const std::string& id, std::int32_t epoch) {
     return await<HeartbeatResult>([&](auto done) {
-      at.assigned_heartbeat(kGroup, {.member = {id}, .epoch = epoch, .session_timeout = 1h, .topics = TopicNames{"logs"}},
-                   std::move(done));
+      at.assigned_heartbeat(kGroup,
+                            {.member = {id}, .epoch = epoch, .session_timeout = 1h, .topics = TopicNames{"logs"}},
+                            std::move(done));
     });
   };
   ASSERT_EQ(beat(coordinator(), "first", kJoinEpoch).error, GroupError::kNone);

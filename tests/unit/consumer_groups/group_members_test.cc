@@ -1,4 +1,4 @@
-// The members of a consumer group: what each request is answered in each state, and what holds for random members.
+// The members of a consumer group: the answer to each request in each state, and invariants under random members.
 #include "consumer_groups/group_members.h"
 
 #include <gmock/gmock.h>

@@ -45,7 +45,7 @@ class AssignedTest : public testing::Test {
             .topics = TopicNames{"t"},
             .owned = consumers_[id].owned};
   }
-  /// Also checks that whatever has changed is stored.
+  /// Sends a heartbeat, and checks that any change of the group raises its revision, so that it is stored.
   HeartbeatResult send(MemberHeartbeat request) {
     const std::uint64_t revision = group_.revision();
     const std::string before = group_.to_message().SerializeAsString();

@@ -23,13 +23,13 @@ TEST(FailoverRules, HandASegmentOverWhenThisNodeCannotFindItsEnd) {
     bool hands_over;
   };
   for (const Row& row : {
-           Row{ErrorCode::kPoisoned, 1, 0, true},  // its own replica is of no use
+           Row{ErrorCode::kPoisoned, 1, 0, true},  // the recoverer's own replica is unusable
            Row{ErrorCode::kPoisoned, 1, 9, true},
            Row{ErrorCode::kFenced, 1, 0, false},  // another recoverer is at work
            Row{ErrorCode::kFenced, 100, 0, false},
            Row{ErrorCode::kTimedOut, 1, 0, false},  // too few replicas have answered
            Row{ErrorCode::kTimedOut, 2, 0, true},
-           Row{ErrorCode::kTimedOut, 3, 1, false},  // more patience after each hand-over in vain …
+           Row{ErrorCode::kTimedOut, 3, 1, false},  // more attempts after each futile hand-over …
            Row{ErrorCode::kTimedOut, 4, 1, true},
            Row{ErrorCode::kTimedOut, 7, 2, false},
            Row{ErrorCode::kTimedOut, 8, 2, true},

@@ -1,5 +1,5 @@
 // Segments of three replicas whose leader is lost: another node finds the end, the topic continues, and the old leader
-// acknowledges nothing more. Brokers, replicas and takeover of three nodes over fakes.
+// acknowledges nothing more. Brokers, replicas and failover of three nodes over fakes.
 #include "controller/failover.h"
 
 #include <gtest/gtest.h>
@@ -19,7 +19,7 @@ class FailoverTest : public broker::BrokerTest {
  protected:
   FailoverTest() : BrokerTest(3) {
     for (std::size_t number = 1; number <= 3; ++number) {
-      // Each has a view of its own; the fake's client has one watcher, and the broker is it.
+      // Each Failover gets its own metadata client: a fake client takes one watcher, and the broker has the node's.
       views_.push_back(std::make_unique<testing_fakes::FakeMetadataClient>(cluster_, loop_));
       takeovers_.push_back(std::make_unique<Failover>(loop_, node(number).transport, *views_.back(),
                                                       node(number).broker.replicas(), NodeId(number),
@@ -72,7 +72,7 @@ class FailoverTest : public broker::BrokerTest {
     network_.heal(NodeId(1));
     settle_for(1s);
   }
-  /// Node 1 after a restart on this disk.
+  /// Restarts the broker of node 1 on `disk`, sends it one request, and stops it.
   void ask_reborn(storage::ShardStore& disk, protocol::Verb verb, std::string_view payload) {
     leader::LeaderOptions options{.self = NodeId(1)};
     broker::ShardDirectory directory;
@@ -128,7 +128,7 @@ TEST_F(FailoverTest, ALeaderThatWasReplacedDoesNotSayEmpty) {
   EXPECT_EQ(replies(), Replies{}) << "it cannot know";
   let_leader_back();
   ASSERT_EQ(replies().size(), 1u);
-  // The cursor's last steps died with the leader: delivered again, never skipped.
+  // The cursor's last steps were lost with the leader. Records may be delivered again, but are never skipped.
   EXPECT_TRUE(replies()[0] == "OK a" || replies()[0] == "OK b") << replies()[0];
 }
 
@@ -177,14 +177,14 @@ TEST_F(FailoverTest, AFollowerThatLagsIsLeftOutOfTheNextSegment) {
 
 TEST_F(FailoverTest, ARestartedLeaderAsksForASealInsteadOfGoingOn) {
   ASSERT_EQ(puts(1, {"a", "b"}), Replies(2, "OK"));
-  // Another life on the same disk: its promise is there.
+  // The node restarts on the same disk, which still has its promise.
   ask_reborn(node(1).store, protocol::Verb::kPut, "c");
   EXPECT_EQ(logs()->segments.size(), 2u);
   EXPECT_EQ(logs()->segments[0].end, Offset(2));
   EXPECT_EQ(replies(), Replies(3, "OK"));
 }
 
-/// Else a follower that lacks the last records would lack them until somebody uses the topic again.
+/// Otherwise a follower that lacks the last records would lack them until somebody uses the topic again.
 TEST_F(FailoverTest, ARestartedLeaderAsksForASealThoughNobodyAsksIt) {
   ASSERT_EQ(puts(1, {"a"}), Replies(1, "OK"));
   leader::LeaderOptions options{.self = NodeId(1), .monitor_interval = 100ms};
@@ -216,7 +216,7 @@ TEST_F(FailoverTest, ALeaderWithoutAQuorumHandsOver) {
 
 TEST_F(FailoverTest, ARestartedLeaderThatCannotOpenTheSegmentHandsOver) {
   ASSERT_EQ(puts(1, {"a"}), Replies(1, "OK"));
-  testing_fakes::FakeStore disk;  // as it finds it in another life
+  testing_fakes::FakeStore disk;  // the disk as the node finds it after a restart
   disk.refuse_opening(fail(ErrorCode::kIo, "the test says so"));
   ask_reborn(disk, protocol::Verb::kPut, "b");
   EXPECT_EQ(logs()->segments.size(), 2u);
@@ -318,7 +318,7 @@ TEST_F(FailoverTest, ARecovererWhoseOwnReplicaIsOfNoUseHandsOver) {
   EXPECT_EQ(logs()->segments[0].end, Offset(1));
 }
 
-/// It has promised, but cannot copy what it lacks; the other two are sound.
+/// The recoverer has promised, but cannot copy the records that it lacks. The other two nodes are healthy.
 TEST_F(FailoverTest, ARecovererWhoseDiskIsFullHandsOver) {
   ASSERT_EQ(puts(1, {"a"}), Replies(1, "OK"));
   segment(2, *logs(), 0)->refuse_appends(fail(ErrorCode::kDiskFull));

@@ -1,4 +1,4 @@
-// Files go when the metadata says that they are of no use, and only then.
+// Files are deleted when the metadata says that they are not needed, and only then.
 #include "controller/deletion/file_deletion.h"
 
 #include <gmock/gmock.h>
@@ -41,7 +41,7 @@ class FileDeletionTest : public testing::Test {
       seal.set_end(logs()->last().base.value() + 10);
       seal.add_holders(logs()->last().leader.value());
       ASSERT_TRUE(cluster_.apply(roll).status);
-      metadata::Command hold;  // by this node, whoever led it: its copy is not one too many
+      metadata::Command hold;  // this node becomes a holder, whoever led the segment, so its copy is not surplus
       auto& holder = *hold.mutable_add_holder();
       holder.set_topic_id(topic.value());
       holder.set_segment_id(i);

@@ -1,4 +1,4 @@
-// Which nodes count as in trouble: by what they say of themselves, and of each other.
+// Which nodes count as degraded, by what they report about themselves and about each other.
 #include "controller/liveness.h"
 
 #include <gtest/gtest.h>
@@ -22,7 +22,7 @@ struct Said {
   io::Duration until = 2s;
 };
 
-/// Of five nodes, after two seconds of such heartbeats.
+/// Which of five nodes are degraded after two seconds of the heartbeats that `said` describes.
 Numbers is_degraded(std::map<std::uint64_t, Said> said) {
   Liveness liveness(1s);
   for (io::Duration now{}; now <= 2s; now += 100ms) {

@@ -98,7 +98,7 @@ TEST(PassedTimeTest, MetadataFromABackupMakesNothingOlder) {
   for (int i = 1; i <= 100; ++i) time.observe(100 + static_cast<std::uint64_t>(i), at(i * 1s), 0);
   auto again = PassedTime::parse(time.text());
   ASSERT_TRUE(again);
-  again->observe(50, at(0s), 2);  // 101 will be another command than it was
+  again->observe(50, at(0s), 2);  // version 101 will be a different command than before the restore
   again->observe(101, at(5s), 0);
   EXPECT_EQ(again->ms_since(101), 0u);
   EXPECT_EQ(again->ms_since(5), 105'000u);

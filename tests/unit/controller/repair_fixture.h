@@ -74,7 +74,7 @@ class RepairTest : public broker::BrokerTest {
     for (const std::uint64_t holder : holders) seal.add_holders(holder);
     ASSERT_TRUE(cluster_.apply(roll).status);
   }
-  /// The node has the first `records` of them on its disk.
+  /// Writes the first `records` records of the sealed segment to the disk of node `at`.
   void write(std::uint64_t at, int records, std::string_view content = "record ") {
     storage::Segment* own = *node(at).store.open_segment({logs()->id, SegmentId(0)}, Offset(0));
     for (int i = 0; i < records; ++i) {
@@ -96,7 +96,7 @@ class RepairTest : public broker::BrokerTest {
   void start_repair() {
     for (auto& worker : workers_) worker->repair.start();
   }
-  /// Time goes on, disks work, and the nodes that are alive say so.
+  /// Advances the time, while disks complete their writes and the live nodes send heartbeats.
   void run_for(io::Duration duration) {
     peer::Heartbeat heartbeat;
     heartbeat.set_version(1);

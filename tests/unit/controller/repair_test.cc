@@ -180,7 +180,7 @@ TEST_F(RepairTest, WithTooFewNodesNothingIsDropped) {
 
 TEST_F(RepairTest, ASourceThatRotsIsLeftForAnother) {
   seal(3, {1, 2});
-  copy(2)->rot(5);  // the one that node 3 asks first
+  copy(2)->rot(5);  // the copy that node 3 asks for first
   start_repair();
   run_for(1s);
   EXPECT_THAT(holders(), ElementsAre(1, 2, 3));
@@ -231,7 +231,7 @@ TEST_F(RepairTest, ASegmentThatIsDeletedWhileItsCopyIsMissingTakesNobodysPlaceIn
   command.mutable_delete_topic()->set_topic_id(logs()->id.value());
   ASSERT_TRUE(cluster_.apply(command).status);
   seal_with_a_full_disk();
-  run_for(130s);  // until the first is forgotten, and then the turn of the next in line
+  run_for(130s);  // until the first topic's repair is forgotten, and the next node in line has had its turn
   EXPECT_THAT(holders(), ElementsAre(1, 2, 4));
 }
 
@@ -240,7 +240,7 @@ TEST_F(RepairTest, LostHoldersAreReportedAndNothingIsInvented) {
   wipe(1);
   wipe(2);
   EXPECT_TRUE(logs()->segments[0].lost());
-  write(3, 5);  // part of it is not it
+  write(3, 5);  // a partial copy does not count
   start_repair();
   run_for(10s);
   EXPECT_THAT(holders(), ElementsAre());
@@ -249,7 +249,7 @@ TEST_F(RepairTest, LostHoldersAreReportedAndNothingIsInvented) {
 
 TEST_F(RepairTest, AReplicaThatTurnsOutToBeWholeSavesALostSegment) {
   seal(2, {1, 2});
-  write(5, 8);  // it was durable there, but nobody had heard of it
+  write(5, 8);  // the segment was durable on node 5, but nobody had heard of that
   wipe(1);
   wipe(2);
   start_repair();

@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 constexpr std::int64_t kNow = 1'000'000;
 
 /// A topic "t" of sealed segments with ten records and 1,000 bytes each, one sealed every 100 ms, and an open one
-/// after them. The latest record of number i has the time `first_ms` + i * 100.
+/// after them. The latest record of segment i has the time `first_ms` + i * 100.
 class RetentionTest : public testing::Test {
  protected:
   void make(metadata::TopicSettings settings, int segments, std::int64_t first_ms) {

@@ -55,7 +55,7 @@ TEST_F(RepairTest, TheOnlyCopyIsKeptEvenWhenItIsDamaged) {
   EXPECT_EQ(copy(1)->end(), Offset(8));
 }
 
-// Its content can be served all the same, and there is nothing to make it anew from: no alarm every ten seconds.
+// The copy can still be served, and there is no other to repair it from. So no alarm is raised every ten seconds.
 TEST_F(RepairTest, AnOnlyCopyWhoseFileFailedIsDamagedOnlyWhenItCannotBeRead) {
   seal(1, {1});
   worker(1).scrubber.start();

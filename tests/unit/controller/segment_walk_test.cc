@@ -28,7 +28,7 @@ class SegmentWalkTest : public testing::Test {
     seal.add_holders(1);
     ASSERT_TRUE(cluster_.apply(roll).status);
   }
-  /// Of one topic; nobody asks for another look.
+  /// Walks through one topic. The visitor never asks for another visit.
   void step() {
     walk_.step(*cluster_.view(), 1, [this](const metadata::PartitionPtr& topic, const metadata::SegmentInfo&) {
       visited_.push_back(topic->name);

@@ -1,4 +1,4 @@
-// Copies too many go when it was decided that they go, and only then.
+// Surplus copies are deleted when their deletion has been decided, and only then.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -29,7 +29,7 @@ class SurplusCopiesTest : public testing::Test {
   }
   metadata::PartitionPtr logs() { return cluster_.view()->find_partition("logs"); }
   storage::SegmentKey key(std::uint64_t segment) { return {logs()->id, SegmentId(segment)}; }
-  /// So many segments end, each with one of its replicas as its only holder; all of them have files here.
+  /// Seals `count` segments, each with one of its replicas as its only holder. All of them have files on this node.
   void seal(std::uint64_t count, std::uint64_t holder, std::uint64_t records = 10) {
     for (std::uint64_t i = 0; i < count; ++i) {
       const metadata::SegmentInfo last = logs()->last();
@@ -59,7 +59,7 @@ class SurplusCopiesTest : public testing::Test {
     }
     ASSERT_TRUE(cluster_.apply(command).status);
   }
-  /// Every sealed segment is held by these, and nobody else.
+  /// Makes `nodes` the only holders of every sealed segment.
   void hold_on(std::initializer_list<std::uint64_t> nodes) {
     for (const metadata::SegmentInfo& segment : logs()->segments) {
       if (!segment.sealed()) continue;
@@ -129,7 +129,7 @@ class SurplusCopiesTest : public testing::Test {
     });
   }
 
-  /// That this node's copy of the first segment goes.
+  /// Records the decision to discard this node's copy of the first segment.
   void decide_discard() {
     metadata::Command command;
     command.mutable_discard_copy()->set_topic_id(logs()->id.value());

@@ -23,7 +23,7 @@ class GroupCursorTest : public testing::Test {
     batches_.emplace_back(std::move(batch));
     end_ = storage::parse_batch_header(batches_.back().view())->end_offset();
   }
-  /// The batch at the end without the records at these offsets.
+  /// Removes the records at these offsets from the last batch.
   void compact_last(std::initializer_list<std::uint64_t> removed) {
     batches_.back() = SharedBytes(testing_fakes::compacted(batches_.back().view(), [&](Offset offset) {
       return std::ranges::find(removed, offset.value()) == removed.end();
@@ -71,7 +71,7 @@ class GroupCursorTest : public testing::Test {
     });
     return text;
   }
-  /// The last batch lives as long as others keep it, once batches_ has let go of it.
+  /// A weak pointer to the last batch. Once batches_ has dropped the batch, it shows whether others still keep it.
   std::weak_ptr<const std::string> watch_last_batch() {
     const auto owner = std::make_shared<const std::string>(batches_.back().view());
     batches_.back() = SharedBytes(owner, *owner);

@@ -1,4 +1,4 @@
-// Groups: cursors of their own by name, durable when committed, carried along by a roll.
+// Groups: named cursors, which are durable when committed and are carried along by a roll.
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
@@ -324,7 +324,7 @@ TEST_F(GroupTest, NothingIsGivenToThoseWhoWaitThroughANodeThatIsLost) {
   network_.hold_replies();
   for (int i = 0; i < 10; ++i) ask(2, Verb::kRead, "g", patient);
   settle();
-  network_.release_replies();  // those to come stay where they are
+  network_.release_replies();  // later replies pass; the ten READs keep waiting
   const auto next = ask(3, Verb::kRead, "g", patient);
   settle();
   network_.break_connections_of(NodeId(2));
@@ -430,7 +430,7 @@ TEST_F(GroupTest, WhoReadsWhileTheGroupIsForgottenIsAnswered) {
   put_numbers(0, 15);
   const auto leader = static_cast<std::size_t>(cluster_.view()->find_partition("logs")->last().leader.value());
   network_.hold_replies();
-  const auto slot = ask(leader, Verb::kRead, "audit");  // its first records lie with another node
+  const auto slot = ask(leader, Verb::kRead, "audit");  // the group's first records are on another node
   run();
   ASSERT_EQ(now(ask(leader, Verb::kForget, "audit")), "OK");
   ask(leader, Verb::kRead, "audit");
@@ -472,7 +472,7 @@ TEST_F(GroupTest, OneGroupTooManyIsRefusedForGoodUntilAnotherOneIsForgotten) {
   put_numbers(0, 3);
   for (std::size_t i = 0; i < limits::kMaxGroups; ++i) {
     const std::string group = "g" + std::to_string(i);
-    // Half of them Raft does not know yet.
+    // Raft does not know half of the groups yet.
     ASSERT_TRUE(now(i % 2 == 0 ? commit(1, group, 1) : ask(1, Verb::kRead, group)).starts_with("OK")) << group;
   }
   const std::string refusal = "ERR invalid argument: a topic has at most 1000 groups";
@@ -533,7 +533,7 @@ TEST_F(GroupTest, SeeksThatWaitForALeaderKeepTheirOrder) {
   EXPECT_EQ(stored("g").offset, Offset(4));
 }
 
-// The third of them waits in the line while the record that is committed meanwhile goes to the second.
+// The third read waits in line while the record that is committed meanwhile goes to the second read.
 TEST_F(GroupTest, AReadThatFindsNothingAfterALongReadOfOthersIsWokenByTheNextRecord) {
   create("logs");
   put_numbers(0, 11);

@@ -260,7 +260,7 @@ TEST_F(QueueTest, ALeaseThatDoesNotWaitIsAnsweredThoughAnotherOneHasTheOnlyRecor
   EXPECT_EQ(now(ask(1, Verb::kQueue, {.in_flight = 1})), "OK");
   world_.run_for(1s);
   const auto leader = static_cast<std::size_t>(cluster_.view()->find_partition("jobs")->last().leader.value());
-  network_.hold_replies();  // the records for the first come from another node
+  network_.hold_replies();  // the records for the first lease come from another node
   const auto first = ask(leader, Verb::kLease, {.bounds = {.records = 1}});
   const auto second = ask(leader, Verb::kLease, {.bounds = {.records = 1}});
   settle();

@@ -14,7 +14,7 @@ WorkQueue queue(metadata::QueueSettings settings = {}) {
   return WorkQueue({.settings = std::move(settings)}, Offset(0));
 }
 
-/// Gives up to `max` at `now`, for 100 ms; the offsets given.
+/// Leases up to `max` records at `now`, for 100 ms. Returns their offsets.
 std::vector<std::uint64_t> give(WorkQueue& from, std::int64_t now, std::uint32_t max, std::uint64_t end) {
   const auto run = from.next_run(now, max, Offset(end));
   if (!run) return {};
@@ -177,7 +177,7 @@ TEST(WorkQueue, HoldsNoMoreExceptionsThanItsBoundWhenEverythingFails) {
     while (!give(jobs, now, 100, 1'000'000).empty()) {
     }
     EXPECT_LE(jobs.on_lease(), limits::kMaxQueueExceptions);
-    now += 1'000'000;  // all leases run out, and the delays
+    now += 1'000'000;  // all leases and delays run out
     jobs.expire(now);
     now += 1'000'000;
     EXPECT_FALSE(WorkQueue(jobs.state(), jobs.offset()).next_run(now, 100, Offset(1'000'000))->count == 0)
@@ -199,8 +199,6 @@ TEST(WorkQueue, GivesWhatHasFailedWhenItIsDueWhateverWasDueBefore) {
   EXPECT_EQ(give(jobs, 90, 1, 2), (Offsets{1}));
 }
 
-/// Any sequence of calls, with owners that are lost: every record is given until it is done, none is lost, and none is
-/// given that is known to be done.
 TEST(WorkQueue, OffsetsWithoutARecordCountAsDone) {
   WorkQueue jobs = queue();
   EXPECT_EQ(give(jobs, 0, 2, 9), (Offsets{0, 1}));
@@ -213,6 +211,8 @@ TEST(WorkQueue, OffsetsWithoutARecordCountAsDone) {
   EXPECT_TRUE(jobs.state().done.empty());
 }
 
+/// Any sequence of calls, with owners that are lost: every record is given until it is done, none is lost, and none is
+/// given that is known to be done.
 TEST(WorkQueue, LosesNothingWhateverHappens) {
   const auto seed = std::random_device{}();
   SCOPED_TRACE("seed " + std::to_string(seed));
