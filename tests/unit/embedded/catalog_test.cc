@@ -78,7 +78,7 @@ TEST(CatalogTest, ASnapshotLeadsToTheSameCatalogWhateverHappenedBefore) {
   SCOPED_TRACE(testing::Message() << "seed " << seed);
   std::mt19937_64 random(seed);
   Catalog catalog = begun();
-  std::map<std::uint64_t, std::uint64_t> segments;  // of each topic there is
+  std::map<std::uint64_t, std::uint64_t> segments;  // by topic, for each topic that exists
   for (int i = 0; i < 3000; ++i) {
     const std::uint64_t topic = 1 + random() % 30;
     const auto name = "c" + std::to_string(random() % 5);

@@ -1,5 +1,5 @@
-// Retention by time while the system clock is wrong. This program has a system clock of its own: it stands in front of
-// the C library's.
+// Retention by time while the system clock is wrong. This program has its own system clock, which overrides the C
+// library's.
 #include <gtest/gtest.h>
 #include <sys/syscall.h>
 

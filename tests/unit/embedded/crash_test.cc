@@ -30,7 +30,7 @@ std::vector<Acknowledged> read_acknowledged(const std::filesystem::path& path) {
 }
 
 struct Parsed {
-  std::string batch;  // who wrote it, and its number
+  std::string batch;  // the batch's writer and number
   std::uint64_t number = 0;
   std::uint64_t of = 0;
 };
@@ -64,7 +64,7 @@ std::map<std::uint64_t, Parsed> check_topic(const store::Topic& topic) {
     if (record.number == 0) {
       EXPECT_EQ(++seen[record.batch], 1) << record.batch << " is there twice";
     }
-    // All of its fellows that were not trimmed are there, at their places.
+    // All records of the same batch that were not trimmed are there, at their offsets.
     const std::uint64_t first = offset - record.number;
     for (std::uint64_t i = 0; i < record.of; ++i) {
       if (first + i < stats.start) continue;

@@ -82,7 +82,7 @@ TEST_F(CursorTest, TrimmedRecordsAreSkipped) {
   store::Cursor cursor = topic_.cursor("c").value();
   EXPECT_EQ(cursor.next().value()->offset(), 0u);
   ASSERT_TRUE(topic_.trim(7));
-  // What it has read ahead may still come; what it reads anew may not.
+  // The cursor may still return trimmed records that it has read ahead, but may not read them anew.
   ASSERT_TRUE(cursor.seek(7));
   EXPECT_EQ(cursor.next().value()->offset(), 7u);
   store::Cursor fresh = topic_.cursor("d").value();
@@ -102,7 +102,7 @@ TEST_F(CursorTest, ARemovedCursorBeginsAgain) {
 TEST_F(CursorTest, WhoHoldsARemovedCursorDoesNotBringItBack) {
   fill(topic_, 5);
   store::Cursor held = topic_.cursor("c").value();
-  EXPECT_EQ(held.next().value()->offset(), 0u);  // and has read ahead
+  EXPECT_EQ(held.next().value()->offset(), 0u);  // the cursor also reads ahead
   ASSERT_TRUE(topic_.remove_cursor("c"));
   EXPECT_EQ(held.next().error().code, store::ErrorCode::kNotFound);
   EXPECT_EQ(held.peek().error().code, store::ErrorCode::kNotFound);

@@ -43,7 +43,8 @@ class TopicCheck {
 
  private:
   std::uint64_t end() const { return found_.start + found_.values.size(); }
-  /// The position that an acknowledged one must have. It cannot be past the end, where records may be lost.
+  /// The lowest position allowed for a cursor acknowledged at `told`. In a weak topic, which may lose records, the end
+  /// of the topic caps it.
   std::uint64_t at_least(std::uint64_t told) const { return expected_.weak ? std::min(told, end()) : told; }
 
   std::string check_retention() const {
@@ -131,7 +132,7 @@ class TopicCheck {
 
   struct Seen {
     std::uint64_t first = 0;
-    std::optional<std::uint64_t> batch{};  // the last one
+    std::optional<std::uint64_t> batch{};  // the writer's last batch
     std::vector<std::uint64_t> bases{};    // from the first
   };
   const FoundTopic& found_;

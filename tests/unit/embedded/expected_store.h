@@ -39,9 +39,10 @@ struct ExpectedTopic {
   bool must_be = false;
   bool may_be = true;
   bool weak = false;               ///< acknowledged records may be lost until they are synced, the newest first
-  std::uint64_t trimmed = 0;       ///< acknowledged
-  std::uint64_t trimmed_most = 0;  ///< requested
-  /// The acknowledged retention and those requested since; below, the least that any of them had to keep.
+  std::uint64_t trimmed = 0;       ///< the acknowledged trim
+  std::uint64_t trimmed_most = 0;  ///< the requested trim
+  /// The acknowledged retention and those requested since. The next two fields are the least that any of them had to
+  /// keep.
   std::vector<store::Retention> retentions{{}};
   std::optional<std::uint64_t> least_records{};
   std::optional<std::uint64_t> least_bytes{};
@@ -54,7 +55,7 @@ struct ExpectedTopic {
 
 using ExpectedStore = std::map<std::string, ExpectedTopic>;
 
-/// `caller` calls sync(), and it returns.
+/// These two record that `caller` has called sync(), and that the call has returned.
 void begin_sync(ExpectedStore& expected, const std::string& caller);
 void end_sync(ExpectedStore& expected, const std::string& caller);
 
@@ -70,7 +71,7 @@ using FoundStore = std::map<std::string, FoundTopic>;
 
 /// The contents of the store, or a sentence that says what is wrong with it.
 std::expected<FoundStore, std::string> find_store(store::Store& store, const ExpectedStore& expected);
-/// Empty when nothing is wrong.
+/// Says how `found` differs from what is expected; empty when nothing is wrong.
 std::string compare(const FoundStore& found, const ExpectedStore& expected);
 /// True when nothing has changed, except for records that retention may have removed.
 bool same_later(const FoundStore& before, const FoundStore& after);

@@ -1,4 +1,4 @@
-// Programs that fork with a store open: the child is told so at once, and the store goes on as the parent's.
+// Programs that fork with a store open: the child gets an error at once, and the store keeps working for the parent.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

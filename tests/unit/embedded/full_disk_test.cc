@@ -42,7 +42,7 @@ class FullDisk : public testing::Test {
     topic_->append_async(std::array{store::Record{.value = value}}, [](const auto&) {});
   }
 
-  /// Of a call that does not wait for space.
+  /// The outcome of a call that should not wait for space, or "waits for space" if it does.
   template <class Call>
   std::string outcome_without_space(Call call) {
     auto answer = std::async(std::launch::async, [&call] { return outcome(call()); });

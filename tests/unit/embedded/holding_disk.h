@@ -63,7 +63,7 @@ class HeldWrites {
     const std::lock_guard lock(mutex_);
     broken_ = true;
   }
-  /// How often it has asked for more space.
+  /// How often the write-ahead log has been refused more space.
   std::size_t refused_space() const {
     const std::lock_guard lock(mutex_);
     return refused_space_;

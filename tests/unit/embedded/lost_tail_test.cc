@@ -26,7 +26,7 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-/// The first topic is in another log than the catalog, so that nothing of the catalog's syncs is of use to it.
+/// The first topic is in another log than the catalog, so the catalog's syncs do not make its records durable.
 store::Options weak_options(const std::filesystem::path& root) {
   store::Options options;
   options.directory = (root / "data").string();
@@ -47,7 +47,7 @@ void append_all(store::Topic& topic, std::initializer_list<const char*> values) 
 
 class LostTail : public testing::Test {
  protected:
-  /// Runs `program` on a new store, then cuts the power: what was not synced is gone. Options of what is left.
+  /// Runs `program` on a new store, then cuts the power, losing what was not synced. Returns options for what is left.
   template <class Program>
   store::Options power_cut_after(Program program) {
     Recording recording;
@@ -121,7 +121,7 @@ TEST_F(LostTail, ATrimHidesNothingThatIsAppendedInPlaceOfWhatItMeant) {
   append_all(topic, {"lost", "lost, too"});
   EXPECT_TRUE(eventually([&] { return held.count() > 0; }));
   std::thread trimmer([&] { (void)topic.trim(4); });
-  EXPECT_TRUE(eventually([&] { return topic.stats()->start == 2; }));  // for the rest it waits for the log
+  EXPECT_TRUE(eventually([&] { return topic.stats()->start == 2; }));  // the rest of the trim waits for the log
   held.fail();
   trimmer.join();
   auto offset = topic.append("instead");
@@ -130,8 +130,8 @@ TEST_F(LostTail, ATrimHidesNothingThatIsAppendedInPlaceOfWhatItMeant) {
   EXPECT_THAT(values_from(topic, *offset), ElementsAre("instead"));
 }
 
-/// The policy of the store; that of its topic is never. A cursor has taken two records that the disk then refused, and
-/// others were appended under their offsets.
+/// The parameter is the store's fsync policy; the topic's policy is kNever. A cursor has taken two records that the
+/// disk then refused, and others were appended under their offsets.
 class RefusedTail : public testing::TestWithParam<store::Fsync> {
  protected:
   RefusedTail() { options_.fsync = GetParam(); }
@@ -145,8 +145,8 @@ class RefusedTail : public testing::TestWithParam<store::Fsync> {
     cursor_ = topic.cursor("c").value();
     for (int i = 0; i < 4; ++i) ASSERT_TRUE(cursor_->next().value());
     held_.fail();
-    // What comes before the store knows is lost as well; the first call that comes after it is told, and appends
-    // nothing.
+    // Appends are lost, too, until the store knows of the failure. The first call after that gets the error, and
+    // appends nothing.
     auto offset = topic.append("instead");
     while (!offset || *offset != 2) offset = topic.append("instead");
     append_all(topic, {"and more", "and more", "and more"});
@@ -228,7 +228,7 @@ TEST_F(LostTail, IsToldThoughThePolicyHasBecomeStricterMeanwhile) {
   }
 }
 
-/// A new store whose log's writes can be held, and fail.
+/// A new store in which the writes to the log can be held back and failed.
 struct HeldStore {
   HeldStore() {
     store::Options options;
@@ -300,7 +300,7 @@ TEST_F(LostTail, WhoWaitsForTheDiskDoesSoThoughThePolicyHasBecomeWeakerMeanwhile
   });
   busy.wait();
   std::thread changing([&] { EXPECT_EQ(outcome(on.store->topic("t", {.fsync = store::Fsync::kNever})), "ok"); });
-  EXPECT_TRUE(other_threads_become_idle());  // it has asked, and waits for the answer
+  EXPECT_TRUE(other_threads_become_idle());  // `changing` has sent its request, and waits for the answer
   on.held.hold("/wal");
   std::promise<std::string> answer;
   on.topic->append_async(std::array{store::Record{.value = "refused"}},
@@ -330,7 +330,7 @@ TEST_F(LostTail, RecordsThatHaveFailedDoNotComeBackWithLaterOnes) {
   HeldWrites& held = on.held;
   store::Topic& topic = *on.topic;
   held.hold("/wal");
-  // As many large ones as the log writes at a time, and one that it has not taken yet.
+  // As many large records as the log writes at a time, and one record that the log has not taken yet.
   constexpr std::size_t kLarge = 2 * limits::kWalWritesInFlight;
   std::latch answered(kLarge + 1);
   std::atomic<int> written = 0;
@@ -436,7 +436,7 @@ TEST_F(LostSegment, ThatCannotBeRemovedNowIsRemovedWithItsTopicAllTheSame) {
   EXPECT_EQ(outcome(store.close()), "ok");
   ASSERT_TRUE(std::filesystem::exists(file));
   held.refuse_removal("topics/1/1.log");
-  store = open_on(options_, std::make_unique<HoldingDisk>(held));  // nor is that a reason not to open
+  store = open_on(options_, std::make_unique<HoldingDisk>(held));  // a failed removal does not prevent opening
   EXPECT_EQ(outcome(store.close()), "ok");
   ASSERT_TRUE(std::filesystem::exists(file));
   const store::Store again = open_store(options_);

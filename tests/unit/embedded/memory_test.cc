@@ -1,4 +1,5 @@
-// An append that finds no memory throws, and leaves nothing staged. A program of its own: it refuses allocations.
+// An append that finds no memory throws, and leaves nothing staged. This is a separate test program, because it refuses
+// allocations.
 #include <gtest/gtest.h>
 
 #include <array>

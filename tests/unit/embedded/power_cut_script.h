@@ -1,7 +1,7 @@
 // A program that uses most functions of a store, from two threads. It notes each request and each answer in the
 // recording of its disk, as changes of the ExpectedStore.
 //
-// The seed decides what each thread does; the order in which their calls meet is up to the machine.
+// The seed decides what each thread does; how their calls interleave is up to the machine.
 #pragma once
 
 #include <array>

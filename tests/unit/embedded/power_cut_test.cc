@@ -1,5 +1,5 @@
 // The embedded store keeps its promises after power cuts, too: see tests/unit/embedded/power_cuts.h. With
-// WALRUS_POWER_CUT_RUNS=n, n programs are looked at, at every change that they make to the disk (ten minutes each).
+// WALRUS_POWER_CUT_RUNS=n, n programs are checked at every change that they make to the disk (ten minutes each).
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -20,7 +20,7 @@ std::uint64_t fresh_seed() {
 
 class PowerCutTest : public testing::Test {
  protected:
-  // Recovery says what it does, and here it does it a thousand times.
+  // Turns logging off: recovery logs what it does, and here it runs a thousand times.
   static void SetUpTestSuite() { (void)log::configure(log::Level::kOff, {}); }
 };
 
@@ -46,7 +46,7 @@ TEST_F(PowerCutTest, APowerCutWhileTheStoreIsOpenedTakesNothingEither) {
   expect_clean({.seed = fresh_seed(), .steps = 30, .every = 47, .nested_every = 41});
 }
 
-/// By the first program, as a rule; which changes it makes depends on how its threads meet.
+/// The first program usually finds the bug, but its changes to the disk depend on how its threads interleave.
 TEST_F(PowerCutTest, APlantedAckBeforeSyncIsFound) {
   std::vector<std::string> violations;
   for (std::uint64_t program = 0; program < 5 && violations.empty(); ++program) {

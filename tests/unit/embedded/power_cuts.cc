@@ -137,7 +137,7 @@ class Enumeration {
   void cut_opening(const io::SimFileTree& image, const Recording& opening) {
     DiskReplay replay(copy_of(image));
     for (const DiskEvent& event : opening.events()) {
-      if (event.kind == DiskEvent::Kind::kNote) return;  // it was open
+      if (event.kind == DiskEvent::Kind::kNote) return;  // the store was open at this point
       for (const io::CrashModel model : io::kAllCrashModels) {
         if (is_change(event)) cut(replay, model, event, false);
       }

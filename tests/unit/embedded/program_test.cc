@@ -1,4 +1,4 @@
-// The store as a guest of a program: its callbacks, its log, its exit.
+// The store inside a host program: the program's callbacks, log and exit.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

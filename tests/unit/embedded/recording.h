@@ -36,7 +36,7 @@ struct DiskEvent {
   std::uint64_t file = 0;       ///< number of the open file; each open gets its own
   std::uint64_t operation = 0;  ///< joins a write or sync with its completion
   std::string path{};           ///< from the root of the disk; kRename: the old name
-  std::string to{};             ///< the new one
+  std::string to{};             ///< kRename: the new name
   std::uint64_t position = 0;
   std::uint64_t size = 0;
   bool direct_sync = false;  ///< durable when done

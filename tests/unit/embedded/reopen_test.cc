@@ -106,7 +106,7 @@ TEST_P(ReopenTest, TheCatalogGoesOnInANewSegmentWhenItHasGrown) {
   EXPECT_EQ(topic_of(store, "t").cursor("a" + long_name).value().position(), 1u);
 }
 
-/// Of files that the catalog has no part in.
+/// Damage to files that hold no part of the catalog.
 class Damage : public testing::Test {
  protected:
   static void flip_bit(const std::filesystem::path& path, std::streamoff position) {

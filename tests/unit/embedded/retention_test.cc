@@ -40,11 +40,11 @@ TEST_F(RetentionTest, TrimHidesExactlyWhatWasAskedAndGivesWholeSegmentsBack) {
   EXPECT_EQ(after.start, 400u);
   EXPECT_EQ(after.records, 100u);
   EXPECT_LT(after.segments, before.segments);
-  EXPECT_GE(after.bytes, 100'000u);  // not more than asked
+  EXPECT_GE(after.bytes, 100'000u);  // no more was removed than requested
   EXPECT_LE(after.bytes, 100'000u + 2 * options_.segment_bytes);
   EXPECT_EQ(values_from(topic_, 400).size(), 100u);
   EXPECT_EQ(topic_.read(399, 1).error().code, store::ErrorCode::kOutOfRange);
-  ASSERT_TRUE(topic_.trim(10));  // backwards: nothing
+  ASSERT_TRUE(topic_.trim(10));  // a trim backwards does nothing
   EXPECT_EQ(topic_.stats().value().start, 400u);
 }
 

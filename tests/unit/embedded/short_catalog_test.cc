@@ -29,7 +29,7 @@ class ShortCatalog : public testing::Test {
   std::filesystem::path root() const { return std::filesystem::path(options_.directory) / "default"; }
   std::filesystem::path catalog() const { return root() / "topics/0/1.log"; }
 
-  /// The contents by path, but for the lock, which has the process id.
+  /// The contents of the files by path, except for the lock file, which has the process id.
   std::map<std::string, std::string> files() const {
     std::map<std::string, std::string> contents;
     for (const auto& entry : std::filesystem::recursive_directory_iterator(root())) {

@@ -221,7 +221,7 @@ TEST_F(StoreTest, AfterCloseEveryCallSaysSo) {
   EXPECT_EQ(store.sync().error().code, store::ErrorCode::kClosed);
 }
 
-/// Goes back to where the program was.
+/// Restores the working directory when it is destroyed.
 class WorkingDirectory {
  public:
   WorkingDirectory() = default;

@@ -99,7 +99,7 @@ TEST_P(ThreadsTest, ACursorGoesOnWhileTheTopicIsTrimmedUnderIt) {
       trimmed = true;
       return;
     }
-    // Each trim takes the record that it stands on, sometimes while it looks where to go on.
+    // Each trim removes the record at the cursor's position, sometimes while the cursor looks for where to continue.
     store::Cursor cursor = topic.cursor("c", {.persist_every = kAppends}).value();
     while (!trimmed) ASSERT_EQ(outcome(cursor.next()), "ok");
   });
@@ -113,7 +113,7 @@ TEST_P(ThreadsTest, AReadWhoseSegmentIsTrimmedMeanwhileIsOutOfRange) {
     store::Topic topic = topic_of(store, "t");
     for (std::uint64_t i = 0; i < kSegments; ++i) ASSERT_EQ(outcome(topic.append("x")), "ok");
   }
-  // Opened again: the first read of each segment begins with its index, which takes it a while.
+  // After reopening, the first read of each segment has to load its index, which takes a while.
   store::Store store = open_store(options_);
   store::Topic topic = topic_of(store, "t");
   std::atomic<std::uint64_t> start{0};
