@@ -18,7 +18,7 @@ Parameters of_query(std::string_view query) {
   return parameters;
 }
 
-/// What the audit log would say, or the error.
+/// Parses `body`. Returns what the audit log would say about it, or the error.
 std::string read_body(std::string_view body) {
   Parameters parameters;
   const Status added = parameters.add_body(body);

@@ -27,7 +27,8 @@ using testing::HasSubstr;
 
 constexpr std::size_t kMaxBody = 200;
 
-/// "METHOD target body" of each request, or the name of the error that ends the stream. It arrives in two parts.
+/// "METHOD target body" of each request, or the name of the error that ends the stream. The stream arrives in two
+/// parts, split at `cut`.
 std::vector<std::string> requests_in(std::string_view stream, std::size_t cut) {
   std::vector<std::string> found;
   std::optional<RequestParser> parser(std::in_place);
@@ -65,7 +66,7 @@ void expect_at_any_cut(const std::string& stream, const std::vector<std::string>
     ASSERT_EQ(requests_in(stream, cut), expected) << "cut at " << cut << " of " << stream;
 }
 
-/// Half of them are UTF-8.
+/// A random string. Half of the results are UTF-8 text.
 std::string random_bytes(std::mt19937_64& random) {
   static const std::vector<std::string> kPieces = {"a", "\"", "\\", "\r\n", " ", "%", "+", "/", "~", "é", "€", "𝄞"};
   const bool is_text = random() % 2 == 0;

@@ -1,4 +1,4 @@
-// What io/file.h promises, of every disk.
+// Tests the promises of io/file.h on every kind of disk.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -224,7 +224,7 @@ TEST_P(DiskTest, AsynchronousWritesAreDoneAfterTheCallReturnsAndThenReadable) {
 TEST_P(DiskTest, AWriteThatIsAloneIsDoneAfterTheCallReturnsLikeAnyOther) {
   auto file = open("f", {.mode = Mode::kCreate, .direct_sync = true});
   AlignedMemory block(kBlock, 'a');
-  constexpr int kWrites = 50;  // enough for a disk that is slow to be found out
+  constexpr int kWrites = 50;  // enough to detect a slow disk
   int done = 0;
   bool returned = false;
   std::function<void()> next = [&] {

@@ -1,4 +1,4 @@
-// The disks that promise what io/file.h says, each with a loop and a directory of its own, for one suite over all.
+// The disks that implement io/file.h, each with its own loop and directory, so that one suite tests them all.
 #pragma once
 
 #include <functional>
@@ -21,13 +21,13 @@ class DiskUnderTest {
   virtual std::string directory() = 0;
   /// Runs `work` as a task of the loop, and waits for its end.
   virtual void on_loop(std::function<void()> work) = 0;
-  /// Lets the loop run until `predicate` (evaluated on the loop) holds; false when it did not in a long time.
+  /// Runs the loop until `predicate` (evaluated on the loop) is true. Returns false on a timeout.
   virtual bool run_until(std::function<bool()> predicate) = 0;
 };
 
 struct DiskKind {
   std::string name;
-  std::function<std::unique_ptr<DiskUnderTest>()> make;  ///< null where this machine has no such thing
+  std::function<std::unique_ptr<DiskUnderTest>()> make;  ///< null if this machine has no such disk
 };
 
 void PrintTo(const DiskKind& kind, std::ostream* out);

@@ -66,7 +66,7 @@ TEST_F(PosixDiskTest, AFileDestroyedAfterItsLoopEndedWaitsForItsWrites) {
       });
       loop.stop();
       file.reset();
-    }  // the memory may go only now
+    }  // the memory may be freed only now
     if (!use_io_uring) EXPECT_EQ(disk.read_file(name).value(), std::string(50 * kBlock, 'x'));
   }
 }

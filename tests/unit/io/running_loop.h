@@ -14,7 +14,7 @@ class RunningLoop {
   explicit RunningLoop(std::string name = "loop") : loop_(std::move(name)), thread_([this] { loop_.run(); }) {}
   ~RunningLoop() { stop(); }
 
-  /// For what must be destroyed between the end of the loop's thread and the end of the loop.
+  /// Stops the loop early, for objects that must be destroyed after its thread ends and before the loop does.
   void stop() {
     loop_.stop();
     if (thread_.joinable()) thread_.join();

@@ -268,7 +268,7 @@ TEST_P(PowerCut, OldFilesAndLocksAreDeadAndTheLockIsFree) {
   EXPECT_EQ(file->sync().error().code, ErrorCode::kIo);
   auto held_by_the_next = disk_.lock("lock");
   ASSERT_TRUE(held_by_the_next);
-  held.reset();  // must not free what is now another's
+  held.reset();  // must not release the lock of the next owner
   EXPECT_EQ(disk_.lock("lock").error().code, ErrorCode::kLocked);
 }
 
@@ -284,7 +284,7 @@ TEST_P(PowerCut, IsTheSameForTheSameSeed) {
     for (const std::string& name : disk.list("/").value()) all += name + disk.read_file(name).value();
     return all;
   };
-  EXPECT_TRUE(run(1) == run(1));  // not EXPECT_EQ: nobody wants to read these
+  EXPECT_TRUE(run(1) == run(1));  // not EXPECT_EQ, which would print both values
   std::set<std::string> outcomes;
   for (std::uint64_t seed = 0; seed < 10; ++seed) outcomes.insert(run(seed));
   EXPECT_EQ(outcomes.size() == 1, loses_everything());

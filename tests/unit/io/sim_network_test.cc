@@ -55,7 +55,7 @@ class SimNetworkTest : public testing::Test {
     a_.meet(kB);
     b_.meet(kA);
   }
-  /// What a call from a to b comes to: the reply's text, or the error's.
+  /// The outcome of a call from a to b: the text of the reply or of the error.
   std::string outcome_of_call(const std::string& what, Duration timeout = limits::kCallTimeout) {
     std::string outcome;
     start_call(what, outcome, timeout);

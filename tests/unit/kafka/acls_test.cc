@@ -1,4 +1,4 @@
-// Every API asks for its rights, and for no others.
+// Every API requires its own ACLs, and no others.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -57,10 +57,10 @@ class KafkaAcls : public KafkaTest {
     apply(command);
   }
 
-  /// A request of one API: what it needs, how its refusal looks, and how to ask.
+  /// A request of one API: the ACLs that it needs, the errors that refuse it, and a function that sends it.
   struct Request {
     std::vector<std::string> needs;
-    std::vector<KafkaError> refusals;  ///< without each of them
+    std::vector<KafkaError> refusals;  ///< the error when the ACL at the same index of `needs` is missing
     std::function<KafkaError()> ask;
   };
   using Requests = std::map<std::string_view, Request>;
@@ -76,7 +76,7 @@ class KafkaAcls : public KafkaTest {
   access::AuthContext front_{loop_, node(1).metadata, passwords_, counters_};
 };
 
-/// The error of an answer that has one for all of it.
+/// The error of a response that has a single, top-level error.
 template <class Response>
 KafkaError error_of(const Response& response) {
   return response.error;
@@ -106,7 +106,7 @@ void KafkaAcls::add_topic_requests(Requests& all) {
     return ask<CreateTopicsResponse>(19, 4, CreateTopicsRequest{.topics = {{.name = "logs"}}}).topics.at(0).error;
   });
   topic("DeleteTopics", "delete", [this] {
-    // Without the right it must not even be tried.
+    // Without the ACL, the deletion must not even be attempted.
     return ask<DeleteTopicsResponse>(20, 3, DeleteTopicsRequest{.names = {"logs"}}).topics.at(0).error;
   });
   topic("DeleteRecords", "delete", [this] {
@@ -328,7 +328,7 @@ TEST_F(KafkaAcls, AreThoseThatEachApiNeeds) {
   add_other_requests(all);
   const auto authorization = testing::AnyOf(kTopicRefused, kIdRefused, kGroupRefused, kClusterRefused);
   for (const Api& api : apis()) {
-    if (api.name == "DeleteTopics") continue;  // the last one
+    if (api.name == "DeleteTopics") continue;  // checked last
     ASSERT_TRUE(all.contains(api.name)) << "a new API needs a request here: " << api.name;
   }
   const auto check = [&](std::string_view name) {
@@ -386,7 +386,7 @@ TEST_F(KafkaAcls, AreTheListThatKafkasCallsChange) {
   EXPECT_EQ(ask<CreateAclsResponse>(30, 1, create_request).results.at(0).error, KafkaError::kNone);
   const DescribeAclsRequest find{.filter = {.resource = 2, .name = "orders-eu", .pattern = PatternType::kMatch}};
   const auto found = ask<DescribeAclsResponse>(29, 1, find);
-  ASSERT_EQ(found.resources.size(), 2U);  // root's right to all topics is one, too
+  ASSERT_EQ(found.resources.size(), 2U);  // root's ACL for all topics is found, too
   EXPECT_EQ(found.resources[1].name, "orders-");
   EXPECT_EQ(found.resources[1].acls.at(0).principal, "User:alice");
   const DeleteAclsRequest remove{.filters = {{.pattern = PatternType::kAny, .principal = "User:alice"}}};

@@ -50,7 +50,7 @@ class KafkaServer {
   std::uint16_t port() const { return server_.port(); }
   SessionServer& server() { return server_; }
 
-  /// The names of the requests that came and are not answered, once there are so many.
+  /// Waits for `count` unanswered requests, and returns the names of all unanswered ones.
   std::string names(std::size_t count) {
     server_.wait_until([&](auto&) { return held_.size() >= count; });
     return server_.run([&](auto&) {
@@ -80,7 +80,7 @@ class KafkaServer {
     kafka::Responder::Done done;
     kafka::Responder::Wait wait;
   };
-  std::deque<Held> held_;  // of the loop's thread
+  std::deque<Held> held_;  // used only on the loop's thread
   kafka::RequestHandler handle_request_ = [this](const kafka::Caller&, const kafka::RequestHeader&,
                                                  std::string_view body, auto done, auto wait) {
     held_.push_back({std::string(body), std::move(done), std::move(wait)});

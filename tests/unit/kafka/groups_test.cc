@@ -1,4 +1,4 @@
-// What a consumer and an operator ask about groups, one after the other.
+// The requests about groups that a consumer and an operator send, one after the other.
 #include <gtest/gtest.h>
 
 #include "tests/unit/kafka/kafka_fixture.h"
@@ -30,7 +30,7 @@ class KafkaGroups : public KafkaTest {
     run();
   }
 
-  /// The id of the one member of a stable group.
+  /// Makes a stable group of one member, and returns the member's id.
   std::string join() {
     (void)send(11, 5, write_message(join_request(""), 5, false));
     const auto invited = read<JoinGroupResponse>(outcome_, 5);

@@ -50,7 +50,7 @@ class KafkaTest : public broker::BrokerTest {
     return message;
   }
 
-  /// Of a flexible version: the header has tagged fields, too.
+  /// Reads a response of a flexible version, whose header has tagged fields, too.
   template <class Response>
   static Response read_flexible(std::string_view response, std::int16_t version = 0) {
     constexpr std::size_t kHeaderBytes = 9;

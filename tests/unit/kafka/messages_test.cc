@@ -49,7 +49,7 @@ TEST(KafkaMessages, CutOffAnywhereAreRefused) {
   });
 }
 
-/// Whether the message of a recorded frame is read, and written again as it was.
+/// Checks that the message of a recorded frame can be read, and is written back unchanged.
 void expect_same(const MessageForm& form, std::int16_t version, std::string_view message) {
   const bool flexible = version >= form.first_flexible;
   const auto rewritten = form.rewrite(message, version, flexible);

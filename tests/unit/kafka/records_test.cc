@@ -1,4 +1,4 @@
-// Produce, Fetch, and what finds a place in a log.
+// Produce, Fetch, and the requests that look up an offset in a log.
 #include <gmock/gmock.h>
 
 #include <string>
