@@ -14,7 +14,7 @@
 
 namespace walrus {
 
-/// In the framing of Java's snappy library: a header, then chunks behind their sizes.
+/// In the framing of Java's snappy library: a header, then chunks, each preceded by its size.
 inline std::string framed_snappy(std::string_view bytes) {
   std::string to("\x82SNAPPY\0\0\0\0\1\0\0\0\1", 16);
   constexpr std::size_t kChunk = 32 * 1024;
@@ -83,7 +83,7 @@ inline std::string with_records(std::string_view batch, storage::Codec codec, st
   return to;
 }
 
-/// The same batch with its records compressed.
+/// The batch `plain` with its records compressed.
 inline std::string compressed_batch(std::string_view plain, storage::Codec codec) {
   return with_records(plain, codec, compressed(plain.substr(storage::kBatchHeaderBytes), codec));
 }

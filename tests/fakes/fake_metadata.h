@@ -31,14 +31,14 @@ class FakeMetadataClient : public metadata::MetadataClient {
 
   /// While held back, the view does not follow.
   void hold_back(bool held);
-  /// What the next proposals answer instead of being executed.
+  /// Later proposals fail with this error instead of being executed.
   void fail_proposals(std::optional<Error> error, bool barriers_too = true) {
     failing_ = std::move(error);
     barriers_fail_ = barriers_too;
   }
   /// The next proposal is executed, and its answer is this error.
   void lose_next_answer(Error error) { lost_answer_ = std::move(error); }
-  /// Runs when the next proposal is in flight, before it is executed.
+  /// `what` runs when the next proposal is in flight, before that is executed.
   void overtake_next(std::function<void()> what) { overtaking_ = std::move(what); }
   std::size_t proposals() const { return proposals_; }
 

@@ -108,7 +108,7 @@ class FakeSegment : public storage::Segment {
     answer_promises(status_);
     if (changed_) changed_();
   }
-  /// As found at a start: what was behind end() cannot be read.
+  /// Damage as found at a start: what came after end() cannot be read.
   void damage() {
     damaged_ = true;
     status_ = fail(ErrorCode::kCorrupt, "the test says so");
@@ -172,7 +172,7 @@ class FakeStore : public storage::ShardStore {
   }
   Status remove(storage::SegmentKey key) override {
     const auto node = segments_.extract(key);
-    // What was promised is in the log all the same.
+    // Pending promises succeed: they are in the log even though the segment is removed.
     if (node) node.mapped()->answer_promises({});
     return {};
   }
@@ -205,7 +205,7 @@ class FakeStore : public storage::ShardStore {
     }
   }
   std::size_t size() const { return segments_.size(); }
-  /// How often list() was asked.
+  /// How often list() was called.
   std::size_t listings() const { return listings_; }
   /// What open_segment() answers from now on.
   void refuse_opening(Status answer) { opens_ = std::move(answer); }

@@ -1,4 +1,4 @@
-// Transports that hand messages straight to the other node's loop, unless the test has cut the way.
+// Transports that hand messages straight to the other node's loop, unless the test has cut the link.
 #pragma once
 
 #include <map>
@@ -48,7 +48,7 @@ class FakeNetwork {
   void break_connections_of(NodeId node) { nodes_.at(node)->connections_ = std::make_shared<const int>(); }
   /// The next call to `node` is executed, and its answer is lost.
   void lose_next_reply(NodeId node) { lossy_.insert(node); }
-  /// Calls are executed, and their answers wait for the release. With an error: they are all this one.
+  /// Calls are executed, but their answers wait for release_replies(). An error given there replaces them all.
   void hold_replies() { holding_ = true; }
   void release_replies(const std::optional<Error>& error = {}) {
     holding_ = false;

@@ -21,7 +21,7 @@ class SimBucket : public Backend {
   double fault_rate = 0;
   bool down = false;
   std::string fault_detail = "simulated fault";
-  std::function<bool(const Request&)> refuses;  ///< it is down for these
+  std::function<bool(const Request&)> refuses;  ///< selects requests for which the bucket is down
 
   Result<Response> execute(const Request& request) override {
     if (request.kind == Request::Kind::kPut) objects[request.key] = request.body;

@@ -1,4 +1,4 @@
-// Options of the engine with small files, so that a short run crosses every seam: rotation, write-out, index entries.
+// Engine options with small files, so that a short run crosses every boundary: rotation, write-out, index entries.
 #pragma once
 
 #include "base/limits.h"
@@ -20,7 +20,7 @@ inline EngineOptions small_files() {
   return options;
 }
 
-/// And batches of a few small records bypass the WAL.
+/// Small files, and batches of a few small records bypass the WAL.
 inline EngineOptions small_runs() {
   EngineOptions options = small_files();
   options.wal_bypass_bytes = 400;

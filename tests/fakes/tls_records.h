@@ -33,7 +33,7 @@ class TlsRecords {
     SSL_CTX_use_PrivateKey_file(context_.get(), key.c_str(), SSL_FILETYPE_PEM);
   }
 
-  /// Begins anew on `socket`. If that does not block, `let_server_go_on` runs whenever the client has to wait.
+  /// Starts a new handshake. On a non-blocking `socket`, `let_server_go_on` runs whenever the client has to wait.
   bool shake_hands(int socket, const std::function<void()>& let_server_go_on = [] {}) {
     const std::unique_ptr<SSL, decltype(&SSL_free)> tls(SSL_new(context_.get()), SSL_free);
     SSL_set_app_data(tls.get(), this);
@@ -66,7 +66,7 @@ class TlsRecords {
     return record;
   }
 
-  /// After a whole KeyUpdate was sealed.
+  /// Call this after sealing a whole KeyUpdate.
   void update_keys() { use_secret(expand("traffic upd", 32)); }
 
  private:

@@ -1,5 +1,5 @@
-// What a stranger may send before the login: each line is a message of SCRAM, for the server or for the client; the
-// whole may be the beginning of a connection.
+// What an unauthenticated client may send. Each line is a SCRAM message, for the server or for the client; the whole
+// input may be the beginning of a connection.
 #include <cstddef>
 #include <cstdint>
 #include <string_view>

@@ -1,4 +1,4 @@
-// What GRANT and SETUSER say after the user.
+// The arguments of GRANT and SETUSER that follow the user name.
 #include <cstddef>
 #include <cstdint>
 #include <string_view>

@@ -1,6 +1,6 @@
-// What another node may send to a broker: any messages, one behind the other, each with any header and body, to a node
-// that leads a topic with two records. Each is answered at most once, none brings the node down, and the two records
-// stand where they were.
+// What another node may send to a broker: any sequence of messages, each with any header and body, to a node that leads
+// a topic with two records. Each message is answered at most once, none brings the node down, and the two records keep
+// their offsets.
 //
 // The topic is number 2, its open segment 0, in epoch 2. Input: messages of [u8 type][u16 header length][header][u16
 // body length][body].

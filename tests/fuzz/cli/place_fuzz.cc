@@ -1,4 +1,4 @@
-// Any text is a place in the words of the protocol, which stays what it is, or is refused.
+// Any text is either refused with a message, or parsed to a position that the text protocol can express.
 #include <cstdint>
 #include <string_view>
 

@@ -1,4 +1,4 @@
-// Text comes out the same whatever the pieces in which it comes; binary bytes come out as they went in.
+// Decoded text is the same however the input is split into pieces; binary bytes come out as they went in.
 #include <algorithm>
 #include <cstdint>
 #include <string>
@@ -29,7 +29,7 @@ Decoded decode(std::string_view bytes, std::size_t piece, bool binary) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   WALRUS_ASSERT(decode(bytes, 3, true).text == bytes);
-  // UTF-16 without a mark is looked for in the first piece alone, so that a terminal's line is not held back.
+  // UTF-16 without a byte order mark is detected in the first piece alone, so that a terminal's line is not delayed.
   constexpr std::size_t kEnoughToLookAt = 8;
   const Decoded whole = decode(bytes, std::max<std::size_t>(size, 1), false);
   const Decoded pieces = decode(bytes, kEnoughToLookAt, false);

@@ -1,5 +1,5 @@
-// The file of passed time with arbitrary content, which gets a right checksum. What is taken from it must be written
-// the same way again, and count on without making anything older than the file says.
+// The file of passed time with arbitrary content, which gets a correct checksum. What is parsed from it must survive a
+// round trip, and go on counting without making anything older than the file says.
 #include <fmt/core.h>
 
 #include <cstddef>

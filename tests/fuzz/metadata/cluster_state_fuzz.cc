@@ -1,6 +1,6 @@
-// The metadata state machine under any sequence of commands: the input is a list of
-// commands, each with a length byte pair in front. Every invariant holds after every command; a snapshot restores to
-// the same bytes. The input is also taken as a snapshot.
+// The metadata state machine under any sequence of commands. The input is a list of commands, each preceded by a
+// two-byte length. Every invariant holds after every command; a snapshot restores to the same bytes. The input is also
+// parsed as a snapshot.
 #include <cstddef>
 #include <cstdint>
 #include <string>

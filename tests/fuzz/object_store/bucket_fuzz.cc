@@ -1,4 +1,4 @@
-// Any bytes as everything that is read from a bucket, its server, a source of keys, or an export.
+// Feeds any bytes to each parser of what is read from a bucket, its server, a source of keys, or an export.
 #include <cstdint>
 #include <string_view>
 

@@ -1,4 +1,4 @@
-// The input as a token, of which only the signed claims may verify; and as the claims of one.
+// The input as a token, which may verify only with the JWT claims that were signed; and as a token's JWT claims.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -21,7 +21,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto token = oidc::parse_jwt(text)) {
     WALRUS_ASSERT(keys.verifies(*token) ? token->claims == genuine.claims : text != genuine.text);
   }
-  // The claim "header" stands in for the token's header. It is moved: a copy would recurse as deep as it is nested.
+  // The JWT claim "header" stands in for the token's header. It is moved: a copy would recurse as deep as it nests.
   oidc::Jwt token{.claims = oidc::parse_json(text)};
   if (token.claims.contains("header")) token.header = std::move(token.claims["header"]);
   for (const char* groups_claim : {"realm.roles", "access.shop.example.roles", "groups", "scope"}) {

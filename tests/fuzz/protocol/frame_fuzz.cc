@@ -1,5 +1,5 @@
-// A byte stream, cut in two ways, must give the same events, hold at most one frame, and never hand out a text outside
-// the bounds.
+// A byte stream, split in two ways, must give the same events. At most one frame is buffered, and no text is longer
+// than the limit.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>

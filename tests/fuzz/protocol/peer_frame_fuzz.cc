@@ -1,5 +1,5 @@
-// A frame between nodes: decoding never reads outside, and what is accepted encodes to the same bytes. The input is
-// taken with its own CRC and, so that the inside is reached too, once more with a correct one.
+// A frame between nodes: decoding never reads out of bounds, and what is accepted encodes to the same bytes. The input
+// is tried with its own CRC, and again with a correct one to reach the code after that check.
 #include <cstddef>
 #include <cstdint>
 #include <string>

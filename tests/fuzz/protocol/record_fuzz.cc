@@ -1,4 +1,4 @@
-// Records behind a text: decoding never reads outside, and what is accepted encodes to the same bytes.
+// Records that follow a text: decoding never reads out of bounds, and what is accepted encodes to the same bytes.
 #include <cstddef>
 #include <cstdint>
 #include <string>

@@ -1,5 +1,5 @@
-// Whatever is accepted as a request must say the same when it is written out again, with a name that is a name;
-// whatever is accepted as a reply must be its own text.
+// An accepted request must parse to the same request when it is written out again, and its topic name must be valid.
+// The payload of an accepted reply must be the end of the input.
 #include <fmt/core.h>
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // The vote file, the witness, snapshot files and the members in an entry: what decodes encodes to the same bytes. Files
-// are taken with their own checksum and, so that the inside is reached too, once more with a correct one.
+// are tried with their own checksum, and again with a correct one to reach the code after that check.
 #include <cstddef>
 #include <cstdint>
 #include <string>

@@ -1,5 +1,5 @@
-// A message between Raft members: two bytes of header size, the protobuf header, the body. What is accepted encodes and
-// decodes to the same again, and so does each piece that the guards and the size limit cut it into.
+// A message between Raft members: two bytes of header size, the protobuf header, the body. An accepted message survives
+// a round trip, and so does each piece that the guards and the size limit cut it into.
 #include <cstddef>
 #include <cstdint>
 #include <string>

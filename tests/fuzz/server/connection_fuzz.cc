@@ -44,10 +44,10 @@ enum Port : std::uint8_t { kText, kKafka, kAdmin, kInternal };
 enum class Step : std::uint8_t {
   kFrame,      // the bytes as one frame of the port's protocol
   kBytes,      // as they are, inside TLS if that is on
-  kRaw,        // as they are, beside TLS
+  kRaw,        // as they are, bypassing TLS
   kHandshake,  // as a handshake record of TLS
   kAlert,
-  kKeyUpdate,  // a right one
+  kKeyUpdate,  // a valid KeyUpdate
   kListen,     // until the node has answered, or is silent
   kCount,
 };
@@ -91,7 +91,7 @@ class RunningNode {
   std::thread thread_;
 };
 
-/// The node calls whom it has taken into its cluster. That must be nobody else's socket.
+/// The node connects to each node that it lets join, so a JOIN gets an unused address, never somebody else's socket.
 std::string with_harmless_address(std::uint8_t type, std::string_view header) {
   static const std::string unused = "127.0.0.1:" + std::to_string(test::free_port());
   peer::Join join;
@@ -169,7 +169,7 @@ class FuzzedConnection {
     tls_ != nullptr ? send(tls_->seal(type, bytes)) : send(bytes);
   }
   void send(std::string_view bytes) const { ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT); }
-  /// False at the end, or in silence.
+  /// False if the connection has ended, or the node is silent.
   bool listen() const {
     pollfd readable{.fd = socket_, .events = POLLIN, .revents = 0};
     std::array<char, 65536> ignored;

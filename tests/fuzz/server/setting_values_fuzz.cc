@@ -1,4 +1,4 @@
-// Values that people type: listeners, topic configs and escaped names, a line each. What is taken must be usable.
+// Values that people type: listeners, topic configs and escaped names, a line each. An accepted value must be usable.
 #include <cstddef>
 #include <cstdint>
 #include <ranges>

@@ -1,4 +1,4 @@
-// Any bytes may be the configuration file. One made of lines that version 0.1 took is taken, and says what it said.
+// Any bytes as the configuration file. A file of lines that version 0.1 accepted is accepted, with the same meaning.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Files of promises with arbitrary content, one for the node and one for a shard. The first byte says where the first
-// file ends, in sixteenths; when its lowest bit is set both get right CRCs. Recovery must end, a second one must find
-// no damage, and lost promises must stay lost.
+// file ends, in sixteenths; when its lowest bit is set both get correct CRCs. Recovery must end, a second recovery must
+// find no damage, and lost promises must stay lost.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -40,7 +40,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   node.put(storage::layout::node_promises(storage::fuzz::kNode), node_file);
   if (!shard_file.empty()) node.put(storage::layout::shard_promises(storage::fuzz::kNode, 0), shard_file);
   const auto first = storage::recover(node.disk(), storage::fuzz::kNode);
-  if (!first) return 0;  // of another version
+  if (!first) return 0;  // a file of another version
   const auto again = storage::recover(node.disk(), storage::fuzz::kNode);
   WALRUS_ASSERT(again && again->damage.empty() && again->promises_lost == first->promises_lost);
   WALRUS_ASSERT(first->damage.empty() || first->promises_lost);
