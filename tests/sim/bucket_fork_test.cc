@@ -40,8 +40,8 @@ Result<backup::CheckpointName> chosen(BucketSite& site, backup::Choice choice = 
   return backup::choose_checkpoint(object_store::BlockingBucket::run(backup::read_histories(blocking)).value(), choice);
 }
 
-/// Both write, upload and evict at once, from a snapshot at any moment. Then each runs alone for longer than the
-/// window, and deletes a topic that the other keeps.
+/// A cluster and its copy, made from a snapshot at any moment, write, upload and evict at once. Then each runs alone
+/// for longer than the window, and deletes a topic that the other keeps.
 void run_fork(std::uint64_t seed) {
   BucketSite original(seed, seed % 2 == 0 ? 3 : 1, kWindow);
   io::Random& random = original.cluster.world().random();

@@ -285,7 +285,7 @@ void BucketSite::stop_writers() {
 }
 
 BucketSite::Scan BucketSite::scan(const std::string& topic) {
-  cluster.world().run_for(200ms);  // all nodes know where it starts
+  cluster.world().run_for(200ms);  // so that all nodes know where the topic starts
   const metadata::PartitionPtr partition = view()->find_partition(topic);
   Scan whole{.end = partition ? partition->start().value() : 0};
   if (partition) run(read(topic, whole));

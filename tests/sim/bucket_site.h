@@ -27,19 +27,19 @@ class BucketSite {
 
   BucketSite(std::uint64_t seed, std::size_t nodes, io::Duration keep = std::chrono::seconds(6),
              io::Duration interval = std::chrono::seconds(1));
-  /// One node, from a copy of the other site's bucket.
+  /// A site of one node, restored from a copy of the other site's bucket.
   BucketSite(const BucketSite& other, const backup::CheckpointName& checkpoint);
   /// A site with the same bucket, and copies of the disks as they are now. Each has its own virtual time, so one stands
   /// still while the other runs.
   std::unique_ptr<BucketSite> snapshot() { return snapshot(options.bucket_keep, options.backup_interval); }
   std::unique_ptr<BucketSite> snapshot(io::Duration keep, io::Duration interval);
-  /// Of a snapshot; it waits for nothing.
+  /// Starts a site that snapshot() has made, without waiting for anything.
   void start();
 
   backup::Timeline timeline() const { return view()->backup().state.timeline(); }
   metadata::ViewPtr view() const { return cluster.newest_view(); }
   std::int64_t now_ms() { return cluster.world().environment().wall_ms(); }
-  /// Fails the test if it does not come true.
+  /// Fails the test if the condition does not come true.
   void until(const std::function<bool()>& condition, std::string_view what);
   /// Gives a time at which all that was done before the call can be restored.
   std::int64_t await_checkpoint();
@@ -49,7 +49,7 @@ class BucketSite {
   std::string restore_topic(const std::string& topic, std::int64_t at_ms, const std::string& as = "");
   std::string request_checkpoint(NodeId node, io::Duration timeout);
 
-  /// Up to this end, with values of `bytes` at least.
+  /// Writes to the topic up to the offset `end`, with values of at least `bytes` bytes.
   void fill(const std::string& topic, std::uint64_t end, std::size_t bytes = 0);
   /// Creates "log", "table", "debit" and "credit", and writes and reads them until stop_clients().
   void start_clients();
@@ -57,7 +57,7 @@ class BucketSite {
   /// Writes to a numbered topic until stop_writers().
   void start_writer(const std::string& topic);
   void stop_writers();
-  /// Its committed records.
+  /// The topic's committed records.
   Scan scan(const std::string& topic);
   void expect_numbered(const std::string& topic, std::uint64_t start, std::uint64_t end);
   /// A numbered topic has all that was acknowledged.
@@ -90,8 +90,9 @@ class BucketSite {
   void run(io::Flow<> flow);
 
   std::map<std::string, std::uint64_t> next_;
-  std::map<std::string, std::map<std::int64_t, std::uint64_t>> acknowledged_;  // ends by time
-  std::map<std::string, std::int64_t> committed_;                              // when; INT64_MAX: perhaps
+  std::map<std::string, std::map<std::int64_t, std::uint64_t>> acknowledged_;  // by topic, the end offset by time
+  // Commit time of each transaction; INT64_MAX: outcome unknown.
+  std::map<std::string, std::int64_t> committed_;
   bool stopping_ = false;
   std::deque<io::RunningFlow> flows_;
 };

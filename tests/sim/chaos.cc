@@ -18,16 +18,16 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr auto kWholeAgain = 180s;  // a node was lost for so long at most; then all copies are there
-constexpr auto kSpaceIsBack = 30s;  // copies too many are gone
+constexpr auto kWholeAgain = 180s;  // time limit for a lost node's copies to be restored
+constexpr auto kSpaceIsBack = 30s;  // time limit for surplus copies to be deleted
 constexpr std::size_t kMaxViolationBytes = 4'000;
 constexpr double kLateShare = 0.3;  // of the sides of broken connections
 constexpr auto kLatest = 3s;
 constexpr double kReplayed = 0.02;  // of the messages
-constexpr auto kScrubbed = 25s;     // all nodes have read everything since
+constexpr auto kScrubbed = 25s;     // within this time, all nodes scrub everything
 
-/// Those that do a client's will are executed each time that they come, and rest on a connection that brings nothing
-/// twice (io/transport.h). What replicas, members of Raft and readers say to each other bears it.
+/// Messages that carry a client's request are executed each time that they arrive, and rely on a connection that
+/// delivers nothing twice (io/transport.h). Messages between replicas, members of Raft and readers tolerate a replay.
 bool bears_replay(const io::Message& message) {
   return message.type != peer::APPEND && message.type != peer::TAKE && message.type != peer::GROUP;
 }
@@ -64,7 +64,7 @@ class Chaos {
   }
 
  private:
-  /// Up to the first violation.
+  /// Runs the step on each workload, up to the first violation.
   std::string each(auto step) {
     for (const auto& workload : run_.workloads) {
       if (!invariants_.violation().empty()) break;
@@ -105,7 +105,7 @@ class Chaos {
     return wrong;
   }
 
-  /// Of the whole cluster: each segment has the copies that it should have, and no others.
+  /// Checks in the whole cluster that each segment has the copies that it should have, and no others.
   std::string check_copies() {
     const io::Duration until_scrubbed = run_.healed + kScrubbed - cluster_.world().now();
     if (nemesis_->rotted() && until_scrubbed > 0s) cluster_.world().run_for(until_scrubbed);

@@ -15,21 +15,21 @@ namespace walrus::sim {
 struct ChaosOptions {
   std::uint64_t seed = 1;
   std::size_t nodes = 0;                             ///< 0: 3 to 7, as the seed says
-  io::Duration duration = std::chrono::seconds(30);  ///< of faults, virtual
-  std::vector<std::string> workloads = {};           ///< their names, or "all"; none: those that the seed draws
-  std::optional<std::vector<Fault>> faults = {};     ///< else those that the seed draws
+  io::Duration duration = std::chrono::seconds(30);  ///< how long faults happen, in virtual time
+  std::vector<std::string> workloads = {};           ///< their names, or "all"; empty: the seed chooses
+  std::optional<std::vector<Fault>> faults = {};     ///< not set: the seed chooses
   bool verbose = false;                              ///< print each fault
   std::string* trace = nullptr;                      ///< gets a line for each message and fault
 };
 
 struct ChaosReport {
-  std::string wrong;  ///< begins with the invariant's name; empty: nothing
+  std::string wrong;  ///< the violation, beginning with the invariant's name; empty if there is none
   std::uint64_t acknowledged = 0;
   std::uint64_t unknown = 0;
   std::uint64_t refused = 0;
   std::uint64_t delivered = 0;
   std::uint64_t faults = 0;
-  std::uint64_t healed = 0;    ///< rotten copies that were found and made anew
+  std::uint64_t healed = 0;    ///< rotten copies that were found and replaced
   std::uint64_t restores = 0;  ///< of clusters and topics, which were checked
   std::uint64_t tasks = 0;
   std::uint64_t fingerprint = 0;  ///< equal for equal runs

@@ -1,4 +1,4 @@
-// Whole clusters under faults, by seed. A red seed is repeated with --seed in walrus-sim.
+// Whole clusters under faults, by seed. Repeat a failing seed with --seed in walrus-sim.
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -122,7 +122,7 @@ TEST(Shrink, StopsWhenItsRunsAreUsedUp) {
   EXPECT_EQ(needed.size(), draw_faults(7, 3, 60s).size());
 }
 
-/// One PUT at a node; what it was answered, or nothing within so long a virtual time.
+/// Sends one PUT to a node. Returns the reply, or nothing if none comes within `patience` of virtual time.
 std::optional<std::string> put(SimCluster& cluster, NodeId node, io::Duration patience) {
   struct Put : text::ReplySink {
     void on_reply(std::uint64_t, const text::Reply& answer) override {

@@ -27,7 +27,7 @@ constexpr std::size_t kReadBytes = 2'000;
 
 }  // namespace
 
-/// One request at a time; each answer says what comes next.
+/// A member sends one request at a time; each answer decides the next request.
 class Consumers::Member : public std::enable_shared_from_this<Member> {
  public:
   explicit Member(Consumers& consumers) : all_(consumers) {}
@@ -54,8 +54,8 @@ class Consumers::Member : public std::enable_shared_from_this<Member> {
     }
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
-    /// Runs `take` on the member's own loop, unless it has given up on the request: the node may be in the middle of
-    /// something.
+    /// Runs `take` on the member's own loop, since the node may be in the middle of something. Does nothing if the
+    /// member has given up on the request.
     template <class Take>
     void answer(Take take) {
       member_->loop().post([member = member_, request = request_, take = std::move(take)]() mutable {
@@ -93,7 +93,7 @@ class Consumers::Member : public std::enable_shared_from_this<Member> {
     const std::vector<NodeId> up = all_.cluster_.up();
     return up.empty() ? nullptr : all_.cluster_.node(up[random().below(up.size())]);
   }
-  /// Where any node says that the group is. Null: not to be found now.
+  /// The group's coordinator, according to any node. Null if it cannot be found at the moment.
   consumer_groups::Coordinator* find_coordinator() {
     SimNode* asked = any_node();
     if (asked == nullptr) return nullptr;
@@ -119,7 +119,7 @@ class Consumers::Member : public std::enable_shared_from_this<Member> {
       case GroupError::kRebalanceInProgress:
         begin_again(true);
         break;
-      default:  // passes
+      default:  // a transient error
         break;
     }
     pause();
@@ -251,7 +251,7 @@ class Consumers::Member : public std::enable_shared_from_this<Member> {
       storage::BatchReader reader(batch.view());
       for (auto record = reader.next(); record && *record; record = reader.next()) {
         const std::uint64_t offset = (*record)->offset.value();
-        if (offset < position) continue;  // the first batch may begin before the place
+        if (offset < position) continue;  // the first batch may begin before the position
         if (offset > position) all_.found(fmt::format("C3: {} follows {} in {}", offset, position, topic));
         const auto& [at, fresh] = all_.topics_[topic].seen.emplace(offset, (*record)->value);
         if (!fresh && at->second != (*record)->value) {
@@ -303,7 +303,7 @@ class Consumers::Member : public std::enable_shared_from_this<Member> {
   // A node may drop a request after the workload is gone, when a run ends.
   io::Loop& environment_ = all_.cluster_.world().environment();
   std::string id_;
-  std::int32_t generation_ = -1;                    // none: not a member
+  std::int32_t generation_ = -1;                    // -1: not a member
   std::map<std::string, std::uint64_t> positions_;  // of the topics that are assigned to it
   bool positions_known_ = false;
   std::uint64_t request_ = 0;

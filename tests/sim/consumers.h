@@ -6,7 +6,7 @@
 //   C3  a committed offset never goes back, and is never past what was read
 //   I4  what they read at an offset is what the log has there
 //
-// They live in the environment: no crash takes them along.
+// The members run on the environment's loop, so they survive every crash of a node.
 #pragma once
 
 #include <cstdint>
@@ -26,8 +26,8 @@ class Consumers {
   ~Consumers();
 
   void start();
-  /// Lets the group read the rest of each topic, whose records are given; all nodes are up and healed by now. What is
-  /// wrong, by name, with what it has read or committed; empty when nothing is.
+  /// Lets the group read the rest of each topic, whose records are given; all nodes are up and healed by now. Returns a
+  /// violation in what the group has read or committed, with the invariant's name; empty if there is none.
   std::string finish(const std::map<std::string, std::vector<std::string>>& logs);
   /// In a restored cluster the group goes on within the records that there are.
   static std::string check_restored(SimCluster& restored);
@@ -36,7 +36,7 @@ class Consumers {
   class Member;
   struct Progress {
     std::map<std::uint64_t, std::string> seen;  // by offset
-    std::uint64_t asked = 0;                    // to commit
+    std::uint64_t asked = 0;                    // the offset that members have asked to commit
     std::uint64_t committed = 0;                // by an answered commit
   };
   void found(std::string what);

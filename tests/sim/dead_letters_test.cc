@@ -1,4 +1,4 @@
-// Records that the text protocol cannot say, in a node's work queue: its storage and metadata are the real ones.
+// Records that the text protocol cannot express, in a node's work queue, with the real storage and metadata.
 #include <gtest/gtest.h>
 
 #include <memory>
@@ -64,7 +64,7 @@ TEST_F(DeadLetters, KeepAHeaderWithALongName) {
   ASSERT_TRUE(*written);
 
   ASSERT_EQ(ask("QUEUE jobs workers tries=1 dead=dead"), "OK");
-  ask("LEASE jobs workers visible=1000");  // text has no form for the record, but that was a try
+  ask("LEASE jobs workers visible=1000");  // text has no form for the record, but this counts as a delivery attempt
   ask("NACK jobs workers 0");
   EXPECT_TRUE(cluster_.world().run_until([&] { return dead_letter_is_there(); }, 30s));
 

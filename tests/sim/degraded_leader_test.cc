@@ -1,4 +1,4 @@
-// Leaders whose process, or disk, leaves them at a bad moment.
+// Leaders whose process or disk fails at a bad moment.
 #include <gtest/gtest.h>
 
 #include <optional>
@@ -27,8 +27,8 @@ std::string topic_led_beside(SimCluster& cluster, NodeId node) {
   return {};
 }
 
-// The proposal of its earlier life lies with the Raft leader, which carries it out only when the segment has a record
-// more than it says.
+// The roll that the leader proposed before its restart waits at the Raft leader, which executes it only when the
+// segment has one record more than the proposal says.
 TEST(LeaderTrouble, ALoneLeaderThatRestartsWhileItsRollIsUnderWayLosesNothing) {
   SimCluster cluster({.seed = 7, .nodes = 3, .replication_factor = 1});
   ASSERT_TRUE(cluster.form());
@@ -97,7 +97,7 @@ INSTANTIATE_TEST_SUITE_P(LeaderTrouble, HungDisk,
                                          Policies{"TopicAlwaysOnNodeNever", "never", " fsync=always"}),
                          [](const auto& each) { return each.param.name; });
 
-// Its records are acknowledged by the other two. Nobody would ask for a roll before the segment is full.
+// The other two replicas acknowledge the leader's records. Nobody would ask for a roll before the segment is full.
 TEST(LeaderTrouble, ALeaderWhoseDiskHangsGivesTheTopicAway) {
   SimCluster cluster({.seed = 8, .nodes = 3, .replication_factor = 3, .segment_entries = 1'000'000});
   ASSERT_TRUE(cluster.form());
@@ -111,8 +111,8 @@ TEST(LeaderTrouble, ALeaderWhoseDiskHangsGivesTheTopicAway) {
   EXPECT_EQ(ask(cluster, leader, "PUT logs z"), "OK") << "its clients are served by the next leader";
 }
 
-// All the writes that a disk takes at once hang, and they are other topics'. Of the last topics nothing is in flight
-// that anybody could miss.
+// The disk hangs with as many writes as it takes at once, all of other topics. The last topics have no write in flight
+// whose delay anybody could notice.
 TEST(LeaderTrouble, ALeaderWhoseDiskHangsForOthersGivesTheTopicAway) {
   SimCluster cluster({.seed = 8, .nodes = 3, .replication_factor = 3, .segment_entries = 1'000'000});
   ASSERT_TRUE(cluster.form());

@@ -1,5 +1,5 @@
-// L3: while a majority of the nodes is of use, every topic is writable again within 2 s. One node is up and of no use;
-// each seed makes it another one, the Raft leader among them.
+// L3: while a majority of the nodes is usable, every topic is writable again within 2 s. One node is up but unusable;
+// each seed picks another node for that, including the Raft leader.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -134,7 +134,7 @@ TEST_P(DegradedNode, ThatNoOtherHears) {
 }
 
 TEST_P(DegradedNode, WithOneBrokenLink) {
-  // Who does not hear the Raft leader is the one of no use.
+  // The node that does not hear the Raft leader is the unusable one.
   const bool neighbour_is_out = cluster_.raft_leader() == victim_;
   std::erase_if(writers_, [&](const Writer& writer) { return neighbour_is_out && writer.node == neighbour_; });
   cluster_.network().cut(victim_, neighbour_);

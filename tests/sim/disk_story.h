@@ -39,7 +39,7 @@ class DiskStory {
     if (reply == "OK") acknowledged_[topic].push_back(head);
     return reply;
   }
-  /// The beginning of its value.
+  /// The beginning of the value of the topic's last acknowledged record.
   const std::string& last_acknowledged(const std::string& topic) const { return acknowledged_.at(topic).back(); }
   const std::string& acknowledged_record(const std::string& topic, std::size_t number) const {
     return acknowledged_.at(topic).at(number);
@@ -98,7 +98,7 @@ class DiskStory {
   metadata::PartitionPtr partition(const std::string& name) const {
     return cluster_.newest_view()->find_partition(name);
   }
-  /// Also those that were deleted.
+  /// Includes deleted segments.
   std::uint64_t segments_made(const std::string& topic) const { return partition(topic)->last().id.value(); }
 
   SimCluster cluster_;

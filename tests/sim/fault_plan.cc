@@ -123,7 +123,7 @@ std::vector<Fault> draw_faults(std::uint64_t seed, std::size_t nodes, io::Durati
                 .kind = draw_kind(random),
                 .node = NodeId(1 + random.below(nodes)),
                 .other = NodeId(1 + random.below(nodes)),
-                // Many short ones, some long ones.
+                // Many short faults, and some long ones.
                 .lasts = random.between(kShortestFault, random.between(kShortestFault, kLongestFault)),
                 .choice = random.next()};
     if (concerns_the_disk(fault.kind)) fault.node = bad_disk;

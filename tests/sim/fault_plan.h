@@ -1,5 +1,5 @@
 // What is done to a simulated cluster, and when: a list that a seed decides before the run begins. Each fault ends by
-// itself and none depends on another, so that a list that turns a run red can be made shorter (shrink.h).
+// itself and none depends on another, so that a list that makes a run fail can be shortened (shrink.h).
 #pragma once
 
 #include <cstdint>
@@ -17,8 +17,8 @@ enum class FaultKind {
   kPowerCutAll,  ///< of all nodes at the same moment
   kPause,        ///< the process stands still
   kIsolate,      ///< from all others
-  kCutOneWay,    ///< node to other
-  kCutPair,      ///< both ways; what a third one hears is another matter
+  kCutOneWay,    ///< from `node` to `other`
+  kCutPair,      ///< both ways; links to other nodes are not affected
   kReset,        ///< of the connections between two nodes
   kClog,         ///< messages of a link take up to half a second
   kLossy,        ///< a link loses messages, and the connection with each
@@ -26,14 +26,14 @@ enum class FaultKind {
   kFullDisk,
   kFailedWrite,  ///< of the write-ahead log or of Raft's; the process is started anew afterwards
   kRot,          ///< of a sealed segment
-  kWipe,         ///< node and disk; it comes back under its number with an empty one
+  kWipe,         ///< the node and its disk are lost; it comes back under its id with an empty disk
   kClockJump,
   kAtMessage,  ///< a node is harmed at the moment at which it sends, or is sent, a message of a certain kind
   // Only workloads add these.
   kCleanStop,   ///< the process is started again `lasts` after it has ended
-  kUpgrade,     ///< the same, with a later version
+  kUpgrade,     ///< like kCleanStop, but a later version is started
   kBadFile,     ///< any file is damaged: while the node runs, or at a kill or power cut
-  kBadWitness,  ///< the same for a file that says how far others must reach
+  kBadWitness,  ///< like kBadFile, for a witness: a file that says how far others must reach
   kBadSegment,  ///< a sealed segment is damaged on up to all but one of its holders
   kFailedSync,  ///< of any file or directory; the process is started anew afterwards
   kLostWrites,  ///< the disk goes back by less than a second; a node that had those writes is away for `lasts`
@@ -52,7 +52,7 @@ struct Fault {
 /// of them could take away all copies of a record. Only kBadSegment hits others, since it knows which copies are left.
 std::vector<Fault> draw_faults(std::uint64_t seed, std::size_t nodes, io::Duration duration);
 
-/// That one node.
+/// The one node of a run whose disk may lose or change what it was given.
 NodeId node_with_bad_disk(std::uint64_t seed, std::size_t nodes);
 
 /// What a kAtMessage waits for, and what it does.

@@ -1,5 +1,5 @@
 // The metadata as a shard of a simulated node sees them, with two faults that the network causes only by chance: a view
-// that lags while the node is in contact with Raft, and a proposal that is held up. Without them it changes nothing.
+// that lags while the node is in contact with Raft, and a delayed proposal. Without these faults it changes nothing.
 #pragma once
 
 #include <functional>
@@ -20,7 +20,7 @@ class FaultyMetadata final : public metadata::MetadataClient {
       : loop_(loop), real_(std::move(real)) {}
 
   void intercept(Intercept intercept) { intercept_ = std::move(intercept); }
-  /// Keeps the present view for so long, unless one is kept already.
+  /// Keeps the present view for `time`, unless a view is frozen already.
   void freeze(io::Duration time) {
     if (frozen_) return;
     frozen_ = real_->view();
@@ -48,7 +48,7 @@ class FaultyMetadata final : public metadata::MetadataClient {
       if (*waiting) wait_for(version, std::max(until - loop_.now(), io::Duration(0)), std::move(*waiting));
     });
   }
-  /// Is never held back, so a cluster with a bucket must not freeze its views.
+  /// This subscription is never delayed, so a cluster with a bucket must not freeze its views.
   Subscription subscribe_ahead(
       std::function<void(const metadata::ViewPtr&, const metadata::ViewPtr&)> coming) override {
     return real_->subscribe_ahead(std::move(coming));

@@ -35,7 +35,7 @@ std::string damage_wal(io::SimDisk& disk, std::uint64_t shard, FileFault fault, 
   return damage_at(disk, path, fault, at) ? path : "";
 }
 
-/// Of the newest ones, which may be open. intact_copies.h has the older ones.
+/// The files of each partition's two newest segments, which may be open. intact_copies.h damages the older segments.
 std::vector<std::string> newest_segment_files(io::SimDisk& disk, bool indexes) {
   const auto path_of = indexes ? storage::layout::segment_index : storage::layout::segment_log;
   const auto keys = storage::list_segments(disk, kDamagedNode).value_or(std::vector<storage::SegmentKey>());
@@ -55,14 +55,14 @@ std::vector<std::string> raft_files(io::SimDisk& disk, bool also_raft_log) {
   return paths;
 }
 
-/// All but the logs and the segments, by a list of the disk, so that new kinds of files are among them.
+/// All files but the logs and the segments. They are found by listing the disk, so that new kinds are included.
 std::vector<std::string> small_files(io::SimDisk& disk, const std::string& directory = kDamagedNode) {
   std::vector<std::string> paths;
   for (const std::string& name : disk.list(directory).value_or(std::vector<std::string>())) {
     const std::string path = directory + "/" + name;
     const bool has_own_faults = name == "topics" || name == "raft" || name.ends_with(".wal");
     const bool is_unused = name == "quarantine" || name.ends_with(".new");
-    if (has_own_faults || is_unused || name == "cluster") continue;  // the simulator keeps that in place of `identity`
+    if (has_own_faults || is_unused || name == "cluster") continue;  // "cluster" is the simulator's `identity`
     if (disk.list(path)) {
       std::ranges::move(small_files(disk, path), std::back_inserter(paths));
     } else {

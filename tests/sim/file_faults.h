@@ -34,7 +34,7 @@ inline Status damage_at(io::SimDisk& disk, const std::string& path, FileFault fa
   return file->sync();
 }
 
-/// Somewhere in the part of the file that is in use. `older`: for kOlderCopy.
+/// Damages a random place in the part of the file that is in use. `older` is the content for kOlderCopy.
 inline Status damage_file(io::SimDisk& disk, const std::string& path, FileFault fault, io::Random& random,
                           const std::string& older) {
   if (fault == FileFault::kOlderCopy) return disk.replace_file(path, older);
@@ -44,7 +44,7 @@ inline Status damage_file(io::SimDisk& disk, const std::string& path, FileFault 
   return damage_at(disk, path, fault, bytes.find_first_not_of('\0', random.below(used)));
 }
 
-/// Any that damage_at() knows.
+/// Any fault that damage_at() knows.
 inline FileFault draw_file_fault(io::Random& random) {
   constexpr std::array kFaults = {FileFault::kFlip, FileFault::kZero, FileFault::kTruncate, FileFault::kDelete,
                                   FileFault::kBadSector};
@@ -54,7 +54,7 @@ inline FileFault draw_file_fault(io::Random& random) {
 /// These two damage one file of a node, which `choice` picks, and return its path; empty if there is none of that kind.
 /// The first spares the witnesses, and the newest bytes of a log, whose loss no program could notice.
 std::string damage_some_file(io::SimDisk& disk, std::uint64_t choice, bool also_raft_log);
-/// A file that only says how far other files must reach.
+/// Damages a witness: a file that only says how far other files must reach.
 std::string damage_some_witness(io::SimDisk& disk, std::uint64_t choice);
 
 }  // namespace walrus::sim

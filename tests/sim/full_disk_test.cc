@@ -41,7 +41,7 @@ class FullDisks : public DiskStory, public testing::TestWithParam<std::tuple<std
 TEST_P(FullDisks, WritersAreToldWhyAndMakeNoSegments) {
   fill();
   cluster_.world().run_for(25s);  // large open segments are sealed once, and all that is in the WAL is written out
-  fill();                         // those files took less than was claimed for them
+  fill();                         // those files took less disk space than was reserved for them
   const std::uint64_t before = segments_made("a");
   for (int attempt = 0; attempt < 200; ++attempt) {
     ASSERT_THAT(put("a", 60'000), HasSubstr("disk full"));
@@ -125,7 +125,7 @@ class HiddenQuota : public DiskStory, public testing::TestWithParam<std::uint32_
   HiddenQuota() : DiskStory(1, GetParam(), 50) {}
 };
 
-// No reserve can be kept then, but the node knows and says what it has met.
+// With a hidden quota the node cannot keep a reserve, but it notices and reports the file system's refusal.
 TEST_P(HiddenQuota, ARefusalOfTheFileSystemCountsAsAFullDisk) {
   ASSERT_TRUE(form());
   ASSERT_EQ(request("REGISTER a"), "OK");

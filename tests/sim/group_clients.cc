@@ -21,7 +21,7 @@ constexpr auto kIdlePause = 500ms;  // after slow_down(), if a response had no r
 constexpr std::uint32_t kVisibleMs = 3'000;
 constexpr std::size_t kWorkers = 3;
 
-/// "OK <first> <count> …\n" and records, of a lease each after its tries.
+/// A parsed reply: "OK <first> <count> …\n" and records. In a lease, each record follows its delivery attempts.
 struct Given {
   std::uint64_t first = 0;
   std::uint64_t next = 0;
@@ -53,7 +53,7 @@ std::optional<Given> parse(const std::string& payload, bool lease) {
 
 }  // namespace
 
-/// One request at a time; each answer says what comes next.
+/// A client sends one request at a time; each answer decides the next request.
 class GroupClients::Client : public std::enable_shared_from_this<Client> {
  public:
   Client(GroupClients& clients, bool worker) : clients_(clients), worker_(worker) {}
@@ -62,7 +62,7 @@ class GroupClients::Client : public std::enable_shared_from_this<Client> {
 
   void next() {
     if (!clients_.running_) return;
-    // What was done is said until somebody has heard it: it may be known already, and is then never given again.
+    // Repeat an ACK until it is answered: it may have been executed already, and then its records never come again.
     if (worker_ && !to_ack_.empty()) return ack();
     if (worker_) {
       ask({.verb = Verb::kLease,
@@ -204,7 +204,7 @@ class GroupClients::Client : public std::enable_shared_from_this<Client> {
   std::uint64_t asked_ = 0;
   std::vector<std::uint64_t> working_;
   std::vector<std::uint64_t> to_ack_;
-  std::uint64_t known_done_ = 0;  // how many, when the lease was asked for
+  std::uint64_t known_done_ = 0;  // the size of done_ when the lease was requested
   io::Timer patience_;
   io::Timer pause_;
 };

@@ -7,7 +7,7 @@
 //   I4  what a group reads at an offset is what the log has there
 //
 // One reader for the group "audit" (READ commit=none, COMMIT), and workers for the work queue "work" (LEASE; then ACK,
-// NACK or silence). They live in the environment: no crash takes them along.
+// NACK or silence). They run on the environment's loop, so they survive every crash of a node.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,7 @@ namespace walrus::sim {
 
 class GroupClients {
  public:
-  /// A client that hears nothing for `timeout` gives up on its request. The default is longer than any bound of the
+  /// A client that hears nothing for `patience` gives up on its request. The default is longer than any bound of the
   /// product.
   GroupClients(SimCluster& cluster, std::string topic, io::Duration patience = std::chrono::seconds(15));
   ~GroupClients();
@@ -34,7 +34,7 @@ class GroupClients {
   /// No new requests, except that the workers finish what is there; false when they do not get it done in time. All
   /// nodes are up and healed by now.
   bool finish(std::uint64_t records);
-  /// What is wrong, by name, with the topic's records as the log has them; empty when nothing is.
+  /// Compares with `log`, the topic's records. Returns a violation with the invariant's name; empty if there is none.
   std::string check(const std::vector<std::string>& log) const;
 
   /// Both groups are done with all before this offset.
@@ -59,7 +59,7 @@ class GroupClients {
   std::map<std::uint64_t, std::string> seen_;  // by offset
   std::uint64_t committed_ = 0;                // by an answered COMMIT
   std::uint64_t asked_to_commit_ = 0;
-  std::map<std::uint64_t, std::uint64_t> done_;  // heard that an offset is done; how many were before
+  std::map<std::uint64_t, std::uint64_t> done_;  // offsets known to be done, each with the number done before it
   std::set<std::uint64_t> given_;
   std::uint64_t given_count_ = 0;
 };

@@ -22,7 +22,7 @@ class HealingStory : public WithBucket, public DiskStory, public testing::TestWi
     for (int i = 0; i < 100; ++i) ASSERT_EQ(put("a", 500), "OK");
     cluster_.world().run_for(2s);
   }
-  /// A second time undoes it.
+  /// Flips bits in the node's Raft log. A second call undoes the damage.
   void flip_raft_log(NodeId id) { cluster_.disk(id).flip_bits("/node/raft/log-0000000000000001", 10); }
   void damage_raft_of(NodeId id) {
     cluster_.kill_process(id);
@@ -37,7 +37,7 @@ class HealingStory : public WithBucket, public DiskStory, public testing::TestWi
   void keep_one_replica_while_two_are_damaged() {
     const NodeId intact(1 + GetParam() % 3);
     const std::string path = file_of({partition("a")->id, SegmentId(0)});
-    for (const NodeId id : cluster_.ids()) scrub(id);  // so that the next one is far away
+    for (const NodeId id : cluster_.ids()) scrub(id);  // so that the next scrub is far away
     const std::string content = cluster_.disk(intact).read_file(path).value();
     ASSERT_EQ(unread("a"), "");
     for (const NodeId id : cluster_.ids()) {
@@ -56,7 +56,7 @@ class HealingStory : public WithBucket, public DiskStory, public testing::TestWi
 };
 using Rejoin = HealingStory<3, false>;
 using LoneWithBucket = HealingStory<1, true>;
-/// It was started without --join.
+/// The node that was started without --join.
 constexpr NodeId kFounder(1);
 
 TEST_P(Rejoin, ANodeKeepsItsReplicasAndCanLoseItsRaftFilesAgain) {

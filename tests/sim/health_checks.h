@@ -21,7 +21,7 @@ struct Health {
 
 /// Asks every node, and takes the answers of the next half second.
 io::Flow<Health> ask_for_health(SimCluster& cluster);
-/// The same, and lets the world run meanwhile.
+/// Like ask_for_health(), and lets the world run meanwhile.
 Health health_of(SimCluster& cluster);
 
 }  // namespace walrus::sim

@@ -33,7 +33,7 @@ History::Content& History::content(storage::SegmentKey segment, Offset base) {
   return found->second;
 }
 
-/// The longest content of this copy that is known already.
+/// The longest prefix of this copy that the history knows already.
 History::Place History::known_place(const Content& content, const storage::Segment& copy, Place last) const {
   if (last.hash != 0 && last.end <= copy.end() && copy.hash_at(last.end) == last.hash) return last;
   Place longest{content.base, 0};

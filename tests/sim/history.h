@@ -1,10 +1,10 @@
 // What the records of a simulated cluster were at every moment: the content of each segment as its copies had it, which
-// part of it was committed, and where its records stand. Held against what leaders commit, what is sealed, and what
-// clients are told, when it happens (I1, I2, I4, I5, I10).
+// part of it was committed, and the offsets of its records. This is compared with what leaders commit, what is sealed,
+// and what clients are told, when it happens (I1, I2, I4, I5, I10).
 //
-// Content is known by its hash (storage/segment/content_hash.h): a step is a batch and the hash before it, and whoever
-// has a hash has everything that leads up to it. So two copies are compared without being read, and a copy that comes
-// back after a crash with what nobody ever had is found out.
+// Content is identified by its hash (storage/segment/content_hash.h): a step is a batch and the hash before it, so a
+// hash stands for everything that leads up to it. Two copies are thus compared without being read, and a copy that
+// comes back from a crash with content that no copy ever had is detected.
 #pragma once
 
 #include <cstdint>
@@ -33,7 +33,7 @@ class History {
   /// `broken` gets a sentence that begins with the invariant's name.
   explicit History(std::function<void(std::string)> broken) : broken_(std::move(broken)) {}
 
-  /// Of this topic no record is ever there twice.
+  /// No record may occur twice in this topic.
   void expect_once(const std::string& topic) { once_.insert(topic); }
   /// Disks are lost on purpose: a segment may be sealed without all that was committed.
   void expect_losses() { losses_expected_ = true; }
@@ -46,10 +46,10 @@ class History {
   /// Everything up to `earlier` lies on the way to `head`.
   bool contains(storage::SegmentKey segment, Place head, Place earlier) const;
 
-  /// A leader answers for everything up to here from now on.
+  /// A leader has committed everything up to `place`.
   void commit(const metadata::PartitionInfo& topic, storage::SegmentKey segment, Place place);
   void seal(const metadata::PartitionInfo& topic, const metadata::SegmentInfo& segment);
-  /// Behind the last record of the topic that is committed.
+  /// The offset after the topic's last committed record.
   Offset committed(const metadata::PartitionInfo& topic) const;
 
   /// A client was told that its record is there, and perhaps where.
@@ -66,14 +66,14 @@ class History {
   };
   struct Content {
     Offset base;
-    std::unordered_map<std::uint64_t, Step> steps;  // by the hash of all up to and with them
+    std::unordered_map<std::uint64_t, Step> steps;  // by the hash of the content up to and including the step
     Place committed;
     bool sealed = false;
   };
   struct Topic {
     PartitionId id;
     Offset committed;
-    std::map<std::string, std::uint64_t> places;  // of the committed records
+    std::map<std::string, std::uint64_t> places;  // the offsets of the committed records
   };
 
   Content& content(storage::SegmentKey segment, Offset base);
@@ -85,7 +85,7 @@ class History {
 
   std::function<void(std::string)> broken_;
   std::map<storage::SegmentKey, Content> contents_;
-  std::map<std::string, Topic> topics_;  // by name: the one that has it now
+  std::map<std::string, Topic> topics_;  // by name; only the topic that has the name now
   std::set<std::string> once_;
   bool losses_expected_ = false;
 };

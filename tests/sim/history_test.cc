@@ -1,4 +1,4 @@
-// That the history of a simulated cluster notices what it is there to notice.
+// Checks that the history of a simulated cluster detects the violations that it is meant to detect.
 
 #include "tests/sim/history.h"
 
@@ -62,7 +62,7 @@ TEST_F(HistoryTest, SaysNothingOfAClusterThatKeepsItsWord) {
   append(other_, "b");
   const History::Place end = learn(other_);
   EXPECT_TRUE(history_.contains(kKey, end, learn(copy_)));
-  seal(end.end, end.hash);  // b was not acknowledged; that it was sealed commits it
+  seal(end.end, end.hash);  // b was not acknowledged, but the seal commits it
   history_.delivered("orders", "b");
   EXPECT_EQ(history_.committed(topic_), Offset(102));
   EXPECT_THAT(broken_, IsEmpty());

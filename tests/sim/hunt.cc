@@ -12,7 +12,7 @@ namespace walrus::sim {
 
 namespace {
 
-/// Of the seeds, the one to begin with: a bug that most of them miss is looked for where it was found last.
+/// The seed to begin with: a bug that most seeds miss is looked for where it was found last.
 std::uint64_t first_of(std::string_view name) {
   if (name == "ack-after-fence") return 61;
   if (name == "promise-not-persisted") return 128;
@@ -25,7 +25,7 @@ bool is_among(std::string_view name, PlantedBug first, PlantedBug last) {
   return bug >= first && bug <= last;
 }
 
-/// Those that find it soonest.
+/// The workloads that find this bug soonest.
 std::vector<std::string> workloads_for(std::string_view name) {
   if (is_among(name, PlantedBug::kCleanerClosesGaps, PlantedBug::kCleanerForgetsProducers)) return {"compaction"};
   if (is_among(name, PlantedBug::kDelayedRequestCounts, PlantedBug::kTimeoutAbortsNothing)) return {"transactions"};
@@ -35,7 +35,7 @@ std::vector<std::string> workloads_for(std::string_view name) {
   return {"records"};
 }
 
-/// True when it was found.
+/// True if the bug was found.
 bool hunt_one(std::string_view name, std::uint64_t seeds, const ChaosOptions& base) {
   const auto started = std::chrono::steady_clock::now();
   for (std::uint64_t tried = 0; tried < seeds; ++tried) {

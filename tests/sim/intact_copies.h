@@ -19,12 +19,12 @@ class IntactCopies {
   /// Damages all replicas of a sealed segment but one, or fewer, as `choice` picks. The one that stays is not on
   /// `bad_disk`, which other faults may hit. Returns what it did, in words; empty if no segment has such a replica.
   std::string damage_some_segment(std::uint64_t choice, NodeId bad_disk);
-  /// Each segment that was damaged has an intact replica on another holder.
+  /// True if each segment that was damaged has an intact replica on a holder other than `node`.
   bool can_spare(NodeId node) const;
 
   /// A segment that was damaged, and that no disk has intact any more, in words; empty if there is none.
   std::string erased() const;
-  /// The same for a holder whose replica is not intact.
+  /// A segment that was damaged, and a holder whose replica of it is not intact, in words; empty if there is none.
   std::string unhealed() const;
 
  private:
@@ -34,7 +34,7 @@ class IntactCopies {
     std::size_t bytes = 0;
   };
 
-  /// Null once the nodes need not have it any more.
+  /// Null once the nodes no longer need to keep the segment.
   const metadata::SegmentInfo* find(const metadata::View& view, storage::SegmentKey key) const;
   bool learn_content(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment, NodeId from);
   bool is_in_file(NodeId node, storage::SegmentKey key) const;

@@ -10,8 +10,8 @@ namespace walrus::sim {
 
 namespace {
 
-/// How many segments from the end of a topic are looked at after each step, and when the node's view has changed; older
-/// ones have been.
+/// How many of a topic's newest segments are checked after each step, and when the node's view has changed. Older
+/// segments have been checked before.
 constexpr std::size_t kRecent = 2;
 constexpr std::size_t kRecentInNewView = 6;
 
@@ -57,7 +57,7 @@ void Invariants::check_node(const SimNode& node) {
     watched = {.process = &node.loop(), .disk = {node.id(), node.disk_id().high(), node.disk_id().low()}};
     check_raft_log(watched.disk, node);
   }
-  // A wiped node that is not taken in again yet has nothing to do with what the metadata says of its former disk.
+  // Until a wiped node has rejoined, the metadata describes its former disk, and does not apply to it.
   const metadata::NodeInfo* known = views_.newest().find_node(node.id());
   if (known == nullptr || known->disk_id != node.disk_id()) return;
   if (has_new_view) check_version(watched.disk, view->version());
@@ -122,7 +122,7 @@ void Invariants::check_leaders(const SimNode& node, WatchedNode& watched) {
   node.for_each_leader(std::ref(check));
 }
 
-/// True if its segment is known to be open. The leader of any other segment is checked after every step.
+/// True if the leader's segment is known to be open. The leader of any other segment is checked after every step.
 bool Invariants::check_leader(const Disk& disk, const leader::PartitionLeader& leader) {
   if (also_check_) also_check_(leader);
   const storage::SegmentKey key{leader.partition(), leader.segment()};
@@ -155,7 +155,7 @@ void Invariants::check_commit(const Disk& disk, const metadata::PartitionInfo& t
   history_.commit(topic, key, *place);
 }
 
-/// Replicas that have, or had before their disk was lost, everything up to there on disk.
+/// The number of replicas that have everything up to `place` on disk, or had it before their disk was lost.
 std::size_t Invariants::holders(storage::SegmentKey segment, History::Place place) const {
   std::set<NodeId> nodes;
   for (const auto& [disk, seen] : seen_.at(segment)) {
@@ -201,11 +201,11 @@ void Invariants::check_replica(const Disk& disk, const metadata::PartitionInfo& 
   const storage::SegmentKey key{topic.id, segment.id};
   Seen& seen = seen_[key][disk];
   if (replica.status()) check_content(disk, topic, segment, replica, seen);
-  // After damage a replica may know less. Unless the segment is sealed, and has its end in the metadata, it must say
-  // so.
+  // After damage a replica may know less than before. It must then report the damage, unless the segment is sealed and
+  // so has its end in the metadata.
   if (cluster_.has_bad_files(disk.node) && (segment.sealed() || !replica.status())) return;
   if (cluster_.was_put_back(disk.node)) return;  // the other replicas have to make up for it: I1
-  // Only then can it have become less than what it has answered with.
+  // The replica's promise can be below its answers to fences only after a new answer, or if the promise has dropped.
   if (seen.fences != promises_.fences_answered() || replica.promised() < seen.promised) {
     const Epoch promise = promises_.promised(disk.node, key);
     if (replica.promised() < promise) {
@@ -226,7 +226,7 @@ void Invariants::check_replica(const Disk& disk, const metadata::PartitionInfo& 
   }
 }
 
-/// Of a copy that is not damaged.
+/// REQUIRES: the copy is not damaged.
 void Invariants::check_content(const Disk& disk, const metadata::PartitionInfo& topic,
                                const metadata::SegmentInfo& segment, storage::Segment& replica, Seen& seen) {
   const History::Place head{replica.end(), replica.hash()};

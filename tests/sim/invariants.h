@@ -31,7 +31,7 @@ class Invariants {
         history_([this](std::string what) { found(std::move(what)); }),
         views_(cluster, history_, [this](std::string what) { found(std::move(what)); }) {}
 
-  /// The cluster ends later, and its nodes may still send something when they do.
+  /// The cluster is destroyed later, and its nodes may still send messages then.
   ~Invariants() {
     cluster_.world().set_observer({});
     cluster_.network().set_observer({});
@@ -39,10 +39,10 @@ class Invariants {
   Invariants(const Invariants&) = delete;
   Invariants& operator=(const Invariants&) = delete;
 
-  /// From now on, after every step of a node. The topics of `workload` have each record once.
+  /// Checks the invariants after every step of a node from now on. No record may occur twice in the workload's topics.
   void watch(const TopicClients& workload);
   void watch();
-  /// Gets a leader after each step that has changed its segment, its watermarks or whether it serves committed readers.
+  /// `check` gets a leader after each step that changed its segment, watermarks or whether it serves committed readers.
   void also_check(std::function<void(const leader::PartitionLeader&)> check) { also_check_ = std::move(check); }
   /// What clients of the workload hear.
   ClientEvents events();
@@ -50,14 +50,14 @@ class Invariants {
   void expect_losses() { history_.expect_losses(); }
   /// A topic of this name may come from the bucket, with records that nobody was seen to write to it.
   void expect_restored(const std::string& topic) { views_.expect_restored(topic); }
-  /// From now on, or no longer: nothing fails, comes or goes, and no topic has retention. So a segment is sealed only
-  /// when it has so many records that the next batch does not fit (R1).
+  /// While `full_at` is set, nothing fails, comes or goes, and no topic has retention. So a segment may be sealed only
+  /// when it has at least `full_at` records, so that the next batch does not fit (R1).
   void expect_health(std::optional<std::uint64_t> full_at) { views_.expect_health(full_at); }
   /// To be told of every message between nodes.
   void on_sent(const io::SimSent& sent) { promises_.on_sent(sent); }
   /// The first violation, by name; empty when there was none.
   const std::string& violation() const { return violation_; }
-  /// Of all views that any node has had.
+  /// The newest of all views that any node has had.
   const metadata::View& newest_view() const { return views_.newest(); }
   std::uint64_t looks() const { return looks_; }
 
@@ -65,13 +65,13 @@ class Invariants {
   struct Seen {
     Offset durable;
     History::Place head;
-    History::Place proof;  // what of that was durable
+    History::Place proof;  // the durable part of `head`
     Epoch promised;
-    std::uint64_t fences = 0;  // Promises::fences_answered(), when the promise was held against them
+    std::uint64_t fences = 0;  // Promises::fences_answered() when the promise was last checked
   };
   struct Disk {
     NodeId node;
-    std::uint64_t high = 0;  // of its id
+    std::uint64_t high = 0;  // with `low`, the disk's id
     std::uint64_t low = 0;
     friend auto operator<=>(const Disk&, const Disk&) = default;
   };
@@ -143,8 +143,8 @@ class Invariants {
   Promises promises_;
   History history_;
   ViewChecks views_;
-  std::map<Disk, metadata::Version> versions_;  // of its last view
-  std::set<Disk> rejoining_;                    // it has said that its Raft files are damaged, and had no view since
+  std::map<Disk, metadata::Version> versions_;  // the version of each disk's last view
+  std::set<Disk> rejoining_;                    // nodes that reported damaged Raft files, and have had no view since
   std::map<NodeId, WatchedNode> nodes_;
 };
 

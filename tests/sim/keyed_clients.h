@@ -26,9 +26,9 @@ class KeyedClients {
   void begin_nothing_new() { stopping_ = true; }
   /// Producers complete the batch that they have begun; false when one cannot.
   bool stop();
-  /// The first violation by what any reader got; empty when there is none. REQUIRES: stop().
+  /// The first violation in what any reader got; empty when there is none. REQUIRES: stop().
   std::string check() const;
-  /// The same for the topic in a restored cluster, which has all that was acknowledged before `since_ms`.
+  /// Like check(), for the topic in a restored cluster, which must have all that was acknowledged before `since_ms`.
   std::string check_restored(SimCluster& restored, std::int64_t since_ms) const;
   /// Reads the topic once more. Names a record that compaction has yet to remove; empty when there is none.
   std::string obsolete_record();
@@ -49,7 +49,7 @@ class KeyedClients {
   io::Flow<> scan_repeatedly(io::Duration pause);
   io::Flow<> scan(io::Duration pause);
   std::string check_scan(const Scan& scan) const;
-  /// Of the records before `end`: those without a key, and the newest of each key that is not deleted.
+  /// The records before `end` that have no key, and the newest record before `end` of each key that is not deleted.
   static Records table_of(const Records& records, Offset end);
   /// `ask(node, done)` at any node; kTimedOut when it does not respond.
   template <class T>

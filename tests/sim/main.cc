@@ -1,5 +1,5 @@
-// walrus-sim: simulated clusters under faults, one seed after the other. Prints what was done, and for a red seed what
-// is wrong, the commit, the faults that it takes, and how to repeat it. Exits with 1 when a seed is red.
+// walrus-sim: simulated clusters under faults, one seed after the other. Prints what was done, and for a failing seed
+// the violation, the commit, the faults that cause it, and how to repeat it. Exits with 1 when a seed fails.
 
 #include <CLI/CLI.hpp>
 #include <fmt/core.h>
@@ -29,7 +29,7 @@ long long seconds_of(walrus::io::Duration duration) {
   return std::chrono::duration_cast<std::chrono::seconds>(duration).count();
 }
 
-/// Without the numbers in it: a shorter list is to show the same fault, not any.
+/// The violation without its details. A shortened list of faults must cause the same kind of violation, not just any.
 std::string kind_of(const std::string& wrong) { return wrong.substr(0, wrong.find(':')); }
 
 void tell_red(const ChaosOptions& options, const std::string& wrong, std::size_t shrink_runs) {

@@ -152,7 +152,7 @@ void Nemesis::stop_cleanly(NodeId node, io::Duration lasts) {
 }
 
 void Nemesis::await_stop(NodeId node, io::Duration lasts) {
-  if (!cluster_.is_up(node) || !cluster_.node(node)->is_stopping()) return;  // another fault has ended it
+  if (!cluster_.is_up(node) || !cluster_.node(node)->is_stopping()) return;  // another fault has ended the process
   if (!cluster_.node(node)->has_stopped()) return later(kStopPoll, [this, node, lasts] { await_stop(node, lasts); });
   cluster_.kill_process(node);
   later(lasts, [this, node] { start_again(node); });
@@ -240,13 +240,13 @@ void Nemesis::fail_operations(const Fault& fault) {
   later(fault.lasts, [this, node, &disk] {
     disk.clear_faults();
     poisoned_.erase(node);
-    cluster_.kill_process(node);  // whoever looks after it starts a failed node anew
+    cluster_.kill_process(node);  // as an operator would restart a failed node
     start_again(node);
   });
 }
 
 void Nemesis::wipe(NodeId node, io::Duration lasts) {
-  // What lies nowhere else would be lost rightly.
+  // Wait while the node has the only copy of something: that loss would be no bug.
   if (!can_spare(node)) return later(kWipeRetry, [this, node, lasts] { wipe(node, lasts); });
   wiped_ = true;
   cluster_.wipe(node);
@@ -276,8 +276,8 @@ void Nemesis::damage_segment(const Fault& fault) {
   rotted_ = true;
 }
 
-/// Aimed at the replicas of an open segment. Lost votes and promises are beyond the restart wait, so the disk does not
-/// go back past an election or a fence.
+/// Aimed at the replicas of an open segment. The restart wait does not cover lost votes and promises, so the disk does
+/// not go back past an election or a fence.
 void Nemesis::lose_writes(const Fault& fault) {
   const NodeId node = fault.node;
   if (!cluster_.is_up(node) || !cluster_.node(node)->ready() || !cluster_.can_spare(node)) return;

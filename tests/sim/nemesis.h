@@ -1,4 +1,4 @@
-// Does to a simulated cluster what a list of faults says, and makes good each of them when its time is over.
+// Injects a list of faults into a simulated cluster, and undoes each fault when its time is over.
 //
 // Happy path: run_for() lets the world run and does what is due, between two tasks of the run, never inside one. heal()
 // ends everything that is still wrong.
@@ -23,7 +23,7 @@ class Nemesis {
   void run_for(io::Duration duration);
   void heal();
 
-  /// Tells it of every message that is sent: ambushes wait for one.
+  /// Must be called for every message that is sent, since ambushes wait for messages.
   void on_sent(const io::SimSent& sent);
 
   std::uint64_t done() const { return done_; }
@@ -65,7 +65,7 @@ class Nemesis {
   std::multimap<io::TimePoint, std::function<void()>> due_;
   std::vector<Armed> armed_;
   std::vector<Sprung> sprung_;
-  std::set<NodeId> poisoned_;  // their logs refuse to go on until they are started anew
+  std::set<NodeId> poisoned_;  // nodes whose logs refuse writes until a restart
   std::uint64_t done_ = 0;
   std::uint64_t fences_ = 0;  // sent so far
   bool wiped_ = false;

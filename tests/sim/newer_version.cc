@@ -6,7 +6,7 @@ namespace walrus::sim {
 
 namespace {
 
-/// Field 2047, a varint, 1: on the wire of protobuf.
+/// Field 2047 with the varint 1, in protobuf's wire format.
 constexpr std::string_view kUnknownField = "\xf8\x7f\x01";
 
 io::Message with_unknown_field(io::Message message) {

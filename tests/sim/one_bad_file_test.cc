@@ -109,7 +109,7 @@ class BadFileStory : public DiskStory {
     return others;
   }
 
-  /// Of this kind, the newest last.
+  /// The files of the kind under test, the newest last.
   std::vector<std::string> files() {
     namespace layout = storage::layout;
     io::SimDisk& disk = cluster_.disk(victim_);
@@ -146,7 +146,7 @@ class BadFileStory : public DiskStory {
     }
     return {};
   }
-  /// It is in the WAL of each node, where a large one may bypass it.
+  /// This record is in the WAL of each node, whereas a large record may bypass the WAL.
   std::string newest_small_record() const { return acknowledged_record("a", acknowledged("a") - 2); }
 
   void expect_healing() {

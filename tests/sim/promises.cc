@@ -97,7 +97,7 @@ void Promises::on_replicate_reply(NodeId node, const Question& question, const p
   promise.acknowledged = std::max(promise.acknowledged, end);
 }
 
-/// Then what lies beyond the end is cut, and a copy that is not whole is made anew.
+/// Once a segment is sealed, a copy may shrink: records beyond the end are cut, and an incomplete copy is replaced.
 bool Promises::sealed(storage::SegmentKey segment) const {
   const metadata::PartitionPtr topic = cluster_.newest_view()->find_partition(segment.partition);
   const metadata::SegmentInfo* info = topic ? topic->find(segment.segment) : nullptr;

@@ -1,4 +1,4 @@
-// What replicas have told others, held against what they say later: an acknowledgement and the answer to a fence bind a
+// Compares what replicas have told others with what they say later: an acknowledgement and the answer to a fence bind a
 // disk for ever, through every crash (I3, I9). Listens to the messages between nodes.
 #pragma once
 
@@ -29,7 +29,7 @@ class Promises {
   std::uint64_t fences_answered() const { return fences_answered_; }
 
  private:
-  using Disk = std::pair<std::uint64_t, std::uint64_t>;  // its id
+  using Disk = std::pair<std::uint64_t, std::uint64_t>;  // the disk's id
   struct Key {
     NodeId node;
     Disk disk;

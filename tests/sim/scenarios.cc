@@ -58,7 +58,7 @@ void two_recoverers(Story& story) {
 void fence_is_lost_while_the_old_leader_adds_there(Story& story) {
   const NodeId old = story.leader();
   const auto followers = story.followers();
-  // The old leader and one follower hear each other; everybody else is cut off from both, but for the fence's way.
+  // The old leader and one follower hear each other. The other nodes cannot reach either, nor hear the old leader.
   for (const NodeId id : story.cluster().ids()) {
     if (id == old || id == followers.back()) continue;
     story.cut(id, old);
@@ -111,7 +111,7 @@ void rot_in_the_last_acknowledged_batch(Story& story) {
   if (!story.cluster().rot_in_log(victim, record)) return;
   story.cut_power(victim);
   story.restart(victim);
-  // Two of three are needed, and the damaged one does not count: the end is found when the leader is back.
+  // Two of three replicas are needed, and the damaged one does not count: the end is found when the leader is back.
   const NodeId leader = story.leader();
   story.kill(leader);
   story.run_for(3s);
@@ -165,14 +165,14 @@ void raft_leader_changes_during_each_step(Story& story) {
 void seal_is_applied_late_on_a_node_that_serves_reads(Story& story) {
   const NodeId behind = story.bystander();
   const auto raft = story.cluster().raft_leader();
-  // It hears nothing of Raft, and goes on serving clients with what it knows.
+  // The node hears nothing of Raft, and goes on serving clients with what it knows.
   if (raft && *raft != behind) story.cut(*raft, behind);
   story.until_acknowledged(60);
   story.heal();
   story.until_acknowledged(20);
 }
 
-/// Exactly one follower has synced what nobody else has yet: it will be found, and nobody has been told.
+/// Exactly one follower has synced records that no other replica has synced: recovery will find them, unacknowledged.
 bool a_follower_is_ahead(Story& story) {
   const metadata::SegmentInfo segment = story.open();
   std::vector<std::pair<Offset, NodeId>> ends;
@@ -232,7 +232,7 @@ void sync_fails_on_one_replica(Story& story) {
   story.run_for(3s);
   story.cluster().disk(victim).clear_faults();
   story.until_writable("after a failed write");
-  // What is poisoned is whole again after a restart.
+  // A restart makes a poisoned log usable again.
   story.kill(victim);
   story.restart(victim);
   story.until_writable("after a failed write and a restart");
@@ -287,7 +287,7 @@ void a_stale_node_has_deletions_due(Story& story) {
   }
   if (leftovers(behind) == 0) return story.fail("F21: the node that is behind has nothing to delete");
   story.until_acknowledged(100);
-  // It hears of all that at once, and loses power while the deletions are due.
+  // The node learns of all those changes at once, and loses power while the deletions are due.
   story.heal();
   story.until([&] { return story.cluster().node(behind)->view()->find_partition(fresh) != nullptr; },
               "it has caught up");
@@ -319,7 +319,7 @@ void a_repair_source_rots_during_the_copy(Story& story) {
   story.until([&] { return std::ranges::any_of(story.cluster().up(), copying); }, "copies are made");
   for (int i = 0; i < 8; ++i) (void)story.cluster().rot(source, story.random().next());
   story.workload().set_pause(200ms);  // a long time, in which little is to be written
-  story.run_for(40s);                 // all is read again, and what is damaged is found and made anew
+  story.run_for(40s);                 // the scrub finds the damage, and the copies are replaced
   story.workload().set_pause(TopicClients::kUsualPause);
   story.until([&] { return story.cluster().missing_copy().empty(); }, "all copies are there again");
 }
@@ -338,7 +338,7 @@ void both_holders_are_lost(Story& story) {
     story.until(nobody_has_it, "the disks are known to be gone");
     story.run_for(5s);
     if (!nobody_has_it()) return story.fail("F24: an end was invented");
-    // Nothing goes on by itself; an operator says so.
+    // The cluster does not go on by itself; an operator has to order the recovery.
     const Status recovered =
         story.execute(metadata::begin_seal_losing_data(*story.cluster().newest_view(), *story.topic()));
     if (!recovered) return story.fail("F24: " + recovered.error().message());

@@ -1,6 +1,6 @@
 // The stories that replication must survive, by their names in docs/internals/invariants.md: F1 to F27. Each runs on a
 // cluster of its own under a load of clients, from a seed that decides all timing; afterwards everything is healed, and
-// the log is held against what the clients know.
+// the log is compared with what the clients know.
 #pragma once
 
 #include <cstdint>

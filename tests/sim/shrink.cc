@@ -15,7 +15,7 @@ std::vector<Fault> shrink(std::vector<Fault> faults, std::size_t runs,
       const auto first = rest.begin() + static_cast<std::ptrdiff_t>(from);
       rest.erase(first, first + static_cast<std::ptrdiff_t>(std::min(part, rest.size() - from)));
       if (red(rest)) {
-        faults = std::move(rest);  // the next part stands here now
+        faults = std::move(rest);  // the next part has moved to this index
         shorter = true;
       } else {
         from += part;

@@ -1,4 +1,4 @@
-// Makes the list of faults of a red run shorter: leaves out as many as it can so that the run stays red.
+// Shortens the list of faults of a failing run: leaves out as many as it can while the run still fails.
 #pragma once
 
 #include <cstddef>

@@ -61,7 +61,7 @@ SimNodeOptions SimCluster::options_for(NodeId id) const {
                          .backup_interval = options_.backup_interval,
                          .source = options_.source,
                          .restart_wait = options_.restart_wait};
-  if (wiped != wipes_.end()) {  // joins like a new one, wherever it is let in
+  if (wiped != wipes_.end()) {  // a wiped node joins like a new one, through any node that lets it in
     for (const NodeId other : ids()) {
       if (other != id) options.join.push_back(address_of(other));
     }
@@ -90,7 +90,7 @@ Status SimCluster::try_restart(NodeId id) {
   if (nodes_.contains(id)) kill_process(id);  // it has exited by itself, and still has its ports
   auto started = SimNode::start(world_, network_, *disks_.at(id), options_for(id), clocks_);
   if (!started) {
-    disks_.at(id)->kill_process();  // what it has begun to write is in flight all the same
+    disks_.at(id)->kill_process();  // writes that the process has begun stay in flight
     return fail(started.error());
   }
   nodes_[id] = std::move(*started);
@@ -305,7 +305,7 @@ std::string SimCluster::surplus_copy() const {
         const metadata::SegmentInfo* segment = topic->find(key.segment);
         const bool surplus = segment != nullptr && segment->sealed() && !segment->has_replica(id);
         const storage::Segment* open = surplus ? node->replica(*topic, key.segment) : nullptr;
-        const bool empty = open != nullptr && open->end() == open->base();  // looked for, and not there
+        const bool empty = open != nullptr && open->end() == open->base();  // the lookup has found no records
         if (surplus && !empty && (segment->evicted || metadata::enough_holders(*view, *topic, *segment))) {
           return "node " + std::to_string(id.value()) + " still has a copy of " + name + " segment " +
                  std::to_string(key.segment.value());

@@ -23,8 +23,8 @@ struct SimClusterOptions {
   io::Duration backup_interval = std::chrono::seconds(1);
   std::uint32_t level = metadata::kKnownLevel;  ///< the highest that a node knows before its upgrade()
   bool frequent_snapshots = false;              ///< of the metadata, so that a node that was away is sent one
-  SimCluster* source = nullptr;  ///< of its mirrors; it lives in the world of that one, which outlives it
-  /// So short that many runs see its end.
+  SimCluster* source = nullptr;  ///< the source of the mirrors; this cluster lives in its world, and must end first
+  /// Short, so that many runs reach the end of the wait.
   io::Duration restart_wait = std::chrono::seconds(2);
 };
 
@@ -40,25 +40,25 @@ class SimCluster {
   /// The process is gone; its disk keeps what the model leaves (kill_process keeps the page cache).
   void kill_process(NodeId node);
   void cut_power(NodeId node, io::CrashModel model);
-  /// The process is gone, and everything on its disk. What is started next in its place has a disk of another identity.
+  /// The process is gone, and everything on its disk. The node's next start has a disk with another id.
   void wipe(NodeId node);
   /// The process is gone, and its disk is this earlier image of it.
   void put_back(NodeId node, std::unique_ptr<io::SimDisk> image);
-  /// On its disk as it is. A start that its disk does not allow (it is full) is an error, and the node is not up.
+  /// Restarts the node on its disk as it is. If a full disk prevents that, returns an error and the node stays down.
   Status try_restart(NodeId node);
-  /// The same where nothing stands in the way.
+  /// Like try_restart(), for a start that must succeed.
   void restart(NodeId node);
   /// Bit rot: flips bits somewhere in this node's copy of a segment that is sealed and written out, which `choice`
   /// picks. False when it has none.
   bool rot(NodeId node, std::uint64_t choice);
-  /// The same of the last place in its write-ahead log at which these bytes stand.
+  /// Like rot(), at the last occurrence of these bytes in the node's write-ahead log.
   bool rot_in_log(NodeId node, std::string_view bytes);
   /// A test has damaged the node's files by itself, so a start that finds damage is no failure.
   void expect_damage(NodeId node) { with_bad_files_.insert(node); }
   bool has_bad_files(NodeId node) const { return with_bad_files_.contains(node); }
-  /// Its disk was put back, so it may lack what it had without knowing.
+  /// The node's disk was put back, so the node may lack data that it once had, without knowing.
   bool was_put_back(NodeId node) const { return put_back_.contains(node); }
-  /// Of each node from its next start on.
+  /// Sets the fsync policy of each node from its next start on.
   void set_fsync(SyncPolicy policy) { options_.fsync = policy; }
   void set_source(SimCluster& source) { options_.source = &source; }
   void set_restart_wait(io::Duration limit) { options_.restart_wait = limit; }
@@ -77,16 +77,16 @@ class SimCluster {
   }
   bool is_up(NodeId node) const { return nodes_.contains(node) && !nodes_.at(node)->has_exited(); }
   bool takes_clients(NodeId node) const { return is_up(node) && nodes_.at(node)->takes_clients(); }
-  /// Of the disk that the node has, or had when it was last up: another one after wipe().
+  /// The id of the disk that the node has, or had when it was last up. It changes with wipe().
   Uuid disk_id(NodeId node) const;
 
   SimNode* node(NodeId id);
-  /// The one that runs on this loop and is up; null for the environment's.
+  /// The node that runs on this loop and is up; null for the environment's loop.
   SimNode* node_on(const io::SimLoop& loop) const;
   std::vector<NodeId> ids() const;
-  /// Those that take clients.
+  /// The nodes that accept clients.
   std::vector<NodeId> up() const;
-  /// Visits the same nodes, in the same order.
+  /// Visits the nodes of up(), in the same order.
   void for_each_up(const auto& visit) const {
     for (const auto& [id, node] : nodes_) {
       if (!node->has_exited() && node->takes_clients()) visit(*node);
@@ -95,15 +95,15 @@ class SimCluster {
   /// The newest view that a node has.
   metadata::ViewPtr newest_view() const;
   std::optional<NodeId> raft_leader() const;
-  /// No segment lies on this node alone, nor would one if it were gone.
+  /// True if no segment has its only replica on this node.
   bool can_spare(NodeId node) const;
-  /// A sealed segment with fewer holders than its topic wants and nodes are there, in words; empty when there is none.
+  /// A sealed segment with fewer holders than its topic wants and the running nodes allow, in words; empty if none.
   std::string missing_copy() const;
   /// A copy that goes on beyond the end of its segment, or ends before it, in words; empty when there is none.
   std::string uncut_copy() const;
-  /// Every topic's last segment, its part in the cluster and its replicas, in words: what stands in the way of writers.
+  /// Every topic's last segment, its state and its replicas, in words. It shows what blocks writers.
   std::string open_segments() const;
-  /// A copy on a node that is up, and of which there are enough without it, in words; empty when there is none.
+  /// A surplus copy of a sealed segment on a node that is up, in words; empty when there is none.
   std::string surplus_copy() const;
 
   io::SimWorld& world() { return world_; }
@@ -124,7 +124,7 @@ class SimCluster {
   io::SimNetwork network_;
   std::map<NodeId, std::unique_ptr<io::SimDisk>> disks_;
   std::vector<std::unique_ptr<io::SimDisk>> removed_;
-  std::map<NodeId, std::uint64_t> wipes_;  // how often
+  std::map<NodeId, std::uint64_t> wipes_;  // how often each node was wiped
   std::set<NodeId> rotten_;
   std::set<NodeId> with_bad_files_;
   std::set<NodeId> put_back_;

@@ -15,7 +15,7 @@ namespace {
 
 const std::string kDirectory = "/node";
 const std::string kClusterIdFile = kDirectory + "/cluster";
-/// Of virtual time: a run of a minute reads everything several times.
+/// In virtual time. A run of a minute scrubs everything several times.
 constexpr auto kScrubInterval = std::chrono::seconds(10);
 
 }  // namespace
@@ -41,7 +41,7 @@ SimNode::SimNode(io::SimLoop& loop, SystemClock& clock, const SimNodeOptions& op
   clock_.set_ahead(options.clock_ahead);
 }
 
-// As in a crash: nothing of this node runs any more, and then it goes.
+// As in a crash: the node's loop stops before its parts are destroyed.
 SimNode::~SimNode() { loop_.stop(); }
 
 node::Options SimNode::node_options() const {

@@ -65,7 +65,7 @@ class SimNode {
     asked_ = true;
     return shards_[0].parts->router();
   }
-  /// The same for clients that make their own batches.
+  /// Like requests(), for clients that make their own batches.
   broker::Broker& broker_of(std::string_view topic) {
     asked_ = true;
     return shard_of(topic).broker();
@@ -76,18 +76,18 @@ class SimNode {
     asked_ = true;
     return shards_[0].parts->broker().partition_reader();
   }
-  /// For Kafka's requests as bytes, on this node's loop. All connections belong to one shard.
-  /// Owns a flow that a test runs on the first shard; it ends with the node.
+  /// Owns the flows that a test runs on the first shard; they end with the node.
   io::FlowSet& flows() { return *kafka().flows; }
+  /// For Kafka's requests as bytes, on this node's loop. All connections belong to one shard.
   kafka::Context& kafka() { return shards_[0].parts->kafka(); }
-  /// Both for all shards; see FaultyMetadata.
+  /// This and intercept_proposals() apply to all shards; see FaultyMetadata.
   void freeze_view(io::Duration time) {
     for (const auto& shard : shards_) shard.metadata->freeze(time);
   }
   void intercept_proposals(const FaultyMetadata::Intercept& intercept) {
     for (const auto& shard : shards_) shard.metadata->intercept(intercept);
   }
-  /// A client has called since the last question.
+  /// True if a client has called the node since the last was_asked().
   bool was_asked() { return std::exchange(asked_, false); }
   metadata::MetadataService& metadata() const { return node_->metadata(); }
   /// The first step of a clean stop: other nodes take over its partitions.
@@ -113,7 +113,7 @@ class SimNode {
   const controller::RepairCounters& repair_counters() const { return node_->repair_counters(); }
   storage::Volume& volume() const { return node_->volume(); }
   node::NodeScrub& scrub() const { return node_->scrub(); }
-  /// As the node's METRICS has them, its own and those of the cluster.
+  /// The node's own problems and those of the cluster, as its METRICS reports them.
   void find_problems(node::ProblemSurvey::Done done);
   cleaner::SharedState& cleaners() { return node_->cleaners(); }
   backup::NodeBackup& backup() { return *node_->backup(); }
@@ -129,7 +129,7 @@ class SimNode {
   void for_each_leader(const std::function<void(leader::PartitionLeader&)>& visit) const {
     for (const auto& shard : shards_) shard.parts->broker().leaders().for_each(visit);
   }
-  /// Every segment of a topic of this name of which something is here, whatever the metadata says.
+  /// Every segment of the named topic of which this node stores anything, whatever the metadata says.
   Result<std::vector<storage::SegmentKey>> copies(std::string_view name, PartitionId topic) const {
     return shard_of(name).store().list(topic);
   }

@@ -14,7 +14,7 @@ class SimCluster;
 
 class SimSources final : public mirror::Network {
  public:
-  /// `source` may be null; it outlives the object.
+  /// `source` may be null; otherwise it must outlive this object.
   SimSources(io::Loop& loop, SimCluster* source) : loop_(loop), source_(source) {}
 
   Result<mirror::Credentials> credentials(const std::string&) override { return mirror::Credentials(); }

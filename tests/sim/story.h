@@ -1,4 +1,4 @@
-// What a scenario may do: look for who plays which part in the topic's open segment, harm it, and wait for moments.
+// What a scenario may do: find each node's role in the topic's open segment, harm nodes, and wait for conditions.
 #pragma once
 
 #include <functional>
@@ -10,7 +10,7 @@
 
 namespace walrus::sim {
 
-inline const std::string kTopic = "topic-0";  ///< that all producers write to
+inline const std::string kTopic = "topic-0";  ///< the topic that all producers write to
 
 class Story {
  public:
@@ -23,7 +23,7 @@ class Story {
   const std::string& wrong() const { return wrong_; }
   /// The story itself has seen something that must not be.
   void fail(std::string why);
-  /// Records that nobody has any more are part of this story.
+  /// This story is expected to lose records.
   void expect_losses() {
     losses_expected_ = true;
     invariants_.expect_losses();
@@ -36,10 +36,10 @@ class Story {
   /// The replicas besides the leader.
   std::vector<NodeId> followers() const;
   bool being_sealed() const { return open().state == metadata::SegmentState::kSealing; }
-  /// A node that is no replica's leader and not the Raft leader, if there is one; else any.
+  /// A node that leads neither the open segment nor Raft, if there is one; else any running node.
   NodeId bystander() const;
 
-  // Waiting. A moment that does not come within 20 virtual seconds is the story's own failure.
+  // Waiting. The story fails if a condition does not come true within 20 virtual seconds.
   void run_for(io::Duration duration) { cluster_.world().run_for(duration); }
   void until(const std::function<bool()>& moment, std::string_view what);
   void until_acknowledged(std::uint64_t more);
@@ -53,16 +53,16 @@ class Story {
   void restart(NodeId node);
   void pause(NodeId node) { cluster_.pause(node); }
   void resume(NodeId node) { cluster_.resume(node); }
-  /// Takes the node out of the cluster, whatever it holds, and waits until its process has ended.
+  /// Takes the node out of the cluster, whatever replicas it has, and waits until its process has ended.
   void remove(NodeId node);
   /// Has a command of the metadata executed, through any node but `except`.
   Status execute(const metadata::Command& command, NodeId except = {});
-  /// Registers the topic anew and puts `records` into it, through any node but `except`; its id.
+  /// Registers the topic anew and puts `records` into it, through any node but `except`. Returns the partition's id.
   PartitionId fill_topic(const std::string& name, std::size_t records, NodeId except);
   void delete_topic(PartitionId topic, NodeId except);
-  /// Trims away what all groups have read; the first segment that is kept.
+  /// Trims away what all groups have read. Returns the first segment that is kept.
   SegmentId trim(NodeId except);
-  /// Segments of a topic below `first_kept` of which this node has something.
+  /// Counts the topic's segments below `first_kept` of which this node stores anything.
   std::size_t copies(NodeId node, const std::string& name, PartitionId topic, SegmentId first_kept);
   void isolate(NodeId node) { cluster_.network().isolate(node); }
   void cut(NodeId from, NodeId to) { cluster_.network().cut(from, to); }

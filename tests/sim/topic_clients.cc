@@ -33,14 +33,14 @@ void write_batch(SimNode& node, const std::string& topic, broker::FinishedBatch 
 
 }  // namespace
 
-/// One request at a time. Lives in the environment: no crash takes it along.
+/// A client sends one request at a time. It runs on the environment's loop, so it survives every crash of a node.
 class TopicClients::Client : public std::enable_shared_from_this<Client> {
  public:
   Client(TopicClients& workload, Topic& topic, std::optional<std::size_t> producer)
       : workload_(workload), topic_(topic), producer_(producer) {}
   virtual ~Client() = default;
 
-  /// Nothing more will be heard.
+  /// Called when the client expects no more answers about its pending record.
   virtual void end() {}
 
   void next() {
@@ -59,7 +59,7 @@ class TopicClients::Client : public std::enable_shared_from_this<Client> {
     node.requests().submit(next_request(), sink, request);
     node.requests().flush();
   }
-  /// Its views live until the answer, or until the client gives up.
+  /// The request's string views stay valid until the answer, or until the client gives up.
   virtual protocol::Request next_request() {
     if (!producer_) return {.verb = protocol::Verb::kGet, .topic = topic_.name};
     make_payload();
@@ -78,7 +78,7 @@ class TopicClients::Client : public std::enable_shared_from_this<Client> {
   void found_fault(const std::string& fault) { workload_.fault_ = fault; }
 
  private:
-  /// The connection, which the node holds on to: when it dies with the node, the client hears of it.
+  /// The client's connection, which the node keeps. When it is destroyed with the node, the client is told.
   class Sink : public text::ReplySink {
    public:
     Sink(std::shared_ptr<Client> client, std::uint64_t request) : client_(std::move(client)), request_(request) {}
@@ -160,8 +160,8 @@ class TopicClients::Client : public std::enable_shared_from_this<Client> {
   io::Timer pause_;
 };
 
-/// Tries each record until it knows that it is there. What it then knows is more: where it is, and that it is there
-/// once.
+/// Retries each record until it is acknowledged. So the client also knows the record's offset, and that it is stored
+/// only once.
 class TopicClients::IdempotentClient : public Client {
  public:
   IdempotentClient(TopicClients& workload, Topic& topic, std::size_t producer)
@@ -192,13 +192,13 @@ class TopicClients::IdempotentClient : public Client {
       end();
       stamp_.reset();
     }
-    // One record at a time, tried until it is there: nothing is ever missing before it, and its place is known.
+    // The client retries one record at a time until it is stored, so sequences have no gaps and offsets are known.
     for (const ErrorCode never : {ErrorCode::kOutOfSequence, ErrorCode::kDuplicate}) {
       if (answer.starts_with(error_text(never))) found_fault(fmt::format("I10: {} was answered {}", payload(), answer));
     }
   }
 
-  /// False while the last one is still tried.
+  /// False while the previous record is still being retried.
   bool begin_record() {
     if (std::exchange(pending_, true)) return false;
     sent_ = workload().cluster_.world().now();
@@ -227,7 +227,7 @@ class TopicClients::IdempotentClient : public Client {
   }
 
   const std::string name_;
-  io::TimePoint sent_;  // the pending record, for the first time
+  io::TimePoint sent_;  // when the pending record was first sent
   std::string body_;
 };
 
@@ -263,7 +263,7 @@ class TopicClients::KafkaClient : public IdempotentClient {
   }
 
  private:
-  std::uint64_t first_segment_ = 0;  // the last one when the pending record was sent first
+  std::uint64_t first_segment_ = 0;  // the newest segment when the pending record was first sent
 };
 
 /// Sends each record once, and lets the nodes find out what became of it: they may send it to the next leader.

@@ -17,20 +17,20 @@ namespace walrus::sim {
 struct TopicClientsOptions {
   std::size_t producers = 4;
   std::size_t idempotent = 2;  ///< producers that try again until they know
-  std::size_t kafka = 1;       ///< the same as clients of the Kafka protocol
+  std::size_t kafka = 1;       ///< idempotent producers that use the Kafka protocol
   std::size_t waiting = 1;     ///< clients of the Kafka protocol without idempotence, which wait for the outcome
   std::size_t readers = 2;
   std::size_t topics = 3;
-  /// After so long without an answer a client gives up on its request. The default is longer than any bound of the
-  /// product: that nothing hangs is part of what is checked.
+  /// A client gives up on a request that has no answer within this time. The default is longer than any bound of the
+  /// product, because the run also checks that nothing hangs.
   io::Duration patience = std::chrono::seconds(15);
-  std::string name = "topic";  ///< of the topics, before their numbers
+  std::string name = "topic";  ///< the prefix of the topics' names, before their numbers
   std::size_t padding = 0;     ///< bytes after each record's text
 };
 
 /// What clients hear, when they hear it.
 struct ClientEvents {
-  /// A record of the topic is there, and perhaps where.
+  /// A record was acknowledged, perhaps with its offset.
   std::function<void(const std::string& topic, const std::string& record, std::optional<std::uint64_t> offset)>
       acknowledged;
   std::function<void(const std::string& topic, const std::string& record)> delivered;
@@ -46,7 +46,7 @@ class TopicClients {
 
   /// Registers the topics; false when that takes more than 30 virtual seconds.
   bool prepare();
-  /// `events` has both functions.
+  /// REQUIRES: both functions of `events` are set.
   void start(ClientEvents events);
   /// How long each client waits after an answer before its next request.
   void set_pause(io::Duration pause) { pause_ = pause; }
@@ -58,7 +58,7 @@ class TopicClients {
   /// The records of a topic, from its segments' copies, which must be equal, or from the bucket; in front of them those
   /// that expect_trim() has kept.
   Result<std::vector<std::string>> read_log(const std::string& name);
-  /// What lies before this offset, where a segment begins, is about to be trimmed: keeps it, to judge what clients
+  /// The records before this offset, where a segment begins, are about to be trimmed. Saves them, to judge what clients
   /// know.
   Status expect_trim(const std::string& name, Offset before);
 
@@ -73,10 +73,10 @@ class TopicClients {
   std::uint64_t unknown() const { return unknown_; }
   std::uint64_t refused() const { return refused_; }
   std::uint64_t delivered() const { return delivered_; }
-  /// Records that were tried again, by their producer or by its node, until their leader was replaced, and were found
-  /// in the segment that it had led.
+  /// Counts the records that their producer or its node retried until their leader was replaced, and that were then
+  /// found in the old leader's segment.
   std::uint64_t found_in_sealed() const { return found_in_sealed_; }
-  /// Since when no PUT to some topic was acknowledged; for liveness.
+  /// The time since which some topic has had no PUT acknowledged; for liveness checks.
   io::TimePoint oldest_progress() const;
 
  private:
@@ -88,8 +88,8 @@ class TopicClients {
   struct Record {
     std::string payload;
     Fate fate;
-    std::optional<std::uint64_t> offset;  // that was told
-    std::int64_t known_ms = 0;            // when its fate was
+    std::optional<std::uint64_t> offset;  // as told to the client
+    std::int64_t known_ms = 0;            // when the client learned the record's fate
   };
   struct Topic {
     std::string name;
@@ -108,7 +108,7 @@ class TopicClients {
   ClientEvents events_;
   std::vector<Topic> topics_;
   std::vector<std::shared_ptr<Client>> clients_;
-  std::string fault_;  // that a client has met
+  std::string fault_;  // a violation that a client has seen
   bool running_ = false;
   io::TimePoint stopped_;
   io::Duration pause_ = kUsualPause;

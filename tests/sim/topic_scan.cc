@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Empty if no node holds it any more.
+/// Empty if no node has a replica of the segment any more.
 Result<std::optional<std::vector<std::string>>> read_copies(SimCluster& cluster, const std::string& name,
                                                             SegmentId id) {
   std::optional<std::vector<std::string>> content;

@@ -30,8 +30,8 @@ struct TopicScan {
 /// up to `limit`.
 Result<TopicScan> scan_topic(SimCluster& cluster, const std::string& partition,
                              io::Duration limit = std::chrono::minutes(2));
-/// Appends the values to `log`, which has those that were trimmed. They come from each replica, and these must be
-/// equal; those of evicted segments come from the bucket. REQUIRES: all nodes are up.
+/// Appends the values to `log`, which has the trimmed values already. They are read from each replica, and the replicas
+/// must be equal; evicted segments are read from the bucket. REQUIRES: all nodes are up.
 Result<std::vector<std::string>> read_replicas(SimCluster& cluster, const std::string& name,
                                                std::vector<std::string> log);
 

@@ -132,16 +132,16 @@ void ViewChecks::check_holders(const metadata::View& view, const metadata::Parti
                                const metadata::SegmentInfo& segment) {
   const std::vector<NodeId>* const replicas = replicas_when_open({partition.id, segment.id});
   if (replicas == nullptr) return;
-  // Whoever has another disk since the segment opened was struck off.
+  // A node whose disk was replaced since the segment opened no longer counts as a holder.
   const bool same_disks = std::ranges::all_of(view.nodes(), [&](const auto& node) {
     return view.original(segment, node.first) && node.second.state != metadata::NodeState::kRemoved;
   });
-  // Nor can a damaged copy become one of those that hold everything, or one that cannot even be opened.
+  // Nor can a copy that is damaged, or cannot even be opened, become a holder.
   const bool sound = std::ranges::all_of(cluster_.up(), [&](NodeId id) {
     const storage::Segment* replica = cluster_.node(id)->replica(partition, segment.id);
     return replica != nullptr ? replica->status().has_value() : std::ranges::find(*replicas, id) == replicas->end();
   });
-  const bool was_damaged = std::ranges::any_of(  // and has gone down since its response
+  const bool was_damaged = std::ranges::any_of(  // a damaged replica that has gone down since its response
       *replicas, [&](NodeId id) { return !cluster_.takes_clients(id) && cluster_.has_bad_files(id); });
   if (same_disks && sound && !was_damaged && segment.replicas.size() < replicas->size() / 2 + 1) {
     broken_(fmt::format("I1: {} segment {} of {} replicas is sealed with {} holders", partition.name, segment.id,

@@ -25,7 +25,7 @@ class ViewChecks {
   ViewChecks(SimCluster& cluster, History& history, std::function<void(std::string)> broken)
       : cluster_(cluster), history_(history), broken_(std::move(broken)) {}
 
-  /// As those of Invariants.
+  /// See the functions of the same names in Invariants.
   void expect_restored(const std::string& topic) { restored_.insert(topic); }
   void expect_health(std::optional<std::uint64_t> full_at) { full_at_ = full_at; }
 
@@ -34,7 +34,7 @@ class ViewChecks {
 
   /// The newest view of any node.
   const metadata::View& newest() const { return *newest_; }
-  /// The partitions of that view, without restored ones.
+  /// The partitions of the newest view, without restored ones.
   const std::vector<metadata::PartitionPtr>& partitions() const { return partitions_; }
   /// Rises whenever partitions() may have changed.
   std::uint64_t partitions_version() const { return partitions_version_; }
@@ -74,7 +74,7 @@ class ViewChecks {
   std::function<void(std::string)> broken_;
   std::set<std::string> restored_;
   std::optional<std::uint64_t> full_at_;
-  std::map<NodeId, NodeView> nodes_;  // the last view of each
+  std::map<NodeId, NodeView> nodes_;  // each node's last view
   std::map<storage::SegmentKey, Sealed> sealed_;
   std::map<metadata::Version, std::uint64_t> digests_;
   std::map<PartitionId, std::map<metadata::Version, Offset>> cursors_;

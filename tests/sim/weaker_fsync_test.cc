@@ -156,8 +156,8 @@ INSTANTIATE_TEST_SUITE_P(Policies, WeakerFsync,
                                          Setup{"PolicyOfTheNode", 1, "never", " fsync=default"}),
                          [](const auto& param) { return param.param.name; });
 
-// The log of a node that syncs always, and topics that do not wait for it: what it cannot take was answered already.
-/// Of one replica.
+// The node always syncs its log, but the topics do not wait for that: a write that fails is acknowledged already.
+/// The topics have one replica.
 class WeakerTopic : public WeakerFsync {};
 
 TEST_P(WeakerTopic, AWriteOfTheLogThatFailsEndsTheSegmentAndNoMore) {

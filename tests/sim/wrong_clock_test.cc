@@ -45,7 +45,7 @@ class WrongClockTest : public testing::TestWithParam<WrongClock> {
     for (int i = 0; i < records; ++i) ASSERT_TRUE(ask(node, "PUT logs x").starts_with("OK"));
   }
   std::uint64_t start() const { return cluster_.newest_view()->find_partition("logs")->start().value(); }
-  /// The nodes that are right take no part in Raft for a moment, so that this one has to lead.
+  /// The nodes with correct clocks take no part in Raft for a moment, so that `node` has to lead.
   void make_leader(NodeId node) {
     for (int attempt = 0; attempt < 20 && cluster_.raft_leader() != node; ++attempt) {
       const auto leader = cluster_.raft_leader();
@@ -80,7 +80,7 @@ TEST_P(WrongClockTest, KeepsWhatATopicPromisesAndNotMuchMore) {
   cluster_.world().run_for(5s);
   EXPECT_EQ(start(), 0u);
 
-  // Its process begins anew, with all that its clock has written.
+  // The node restarts, with all the times that its wrong clock has written.
   cluster_.kill_process(wrong);
   cluster_.restart(wrong);
   ASSERT_TRUE(cluster_.world().run_until([&] { return cluster_.node(wrong)->ready(); }, 10s));

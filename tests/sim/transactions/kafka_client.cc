@@ -8,7 +8,7 @@ namespace walrus::sim {
 using namespace std::chrono_literals;
 
 struct KafkaClient::Connection : std::enable_shared_from_this<Connection> {
-  /// Runs in the environment, with nothing if the node has closed the connection. Never, if the node is gone.
+  /// Runs in the environment, with nullopt if the node has closed the connection. It never runs if the node is gone.
   using Done = std::function<void(std::optional<std::string>)>;
 
   Connection(SimNode& to, io::Loop& from) : node(to), node_loop(to.loop()), environment(from) {}

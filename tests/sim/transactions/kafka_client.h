@@ -23,11 +23,11 @@ struct KafkaRequest {
   std::int16_t version = 0;
   std::string body;
   std::function<KafkaError(kafka::Reader)> on_response;
-  std::string group = {};  ///< whose coordinator it goes to
+  std::string group = {};  ///< the request goes to this group's coordinator
   io::Duration patience = std::chrono::milliseconds(1500);
 };
 
-/// `on_response` gets each response to it, and returns the error in that.
+/// `on_response` gets each response to the request, and returns the response's error.
 template <class Response>
 KafkaRequest kafka_request(std::int16_t key, std::int16_t version, const auto& message, auto on_response) {
   kafka::Writer writer(version, is_flexible(key, version));
@@ -53,7 +53,7 @@ class KafkaClient {
 
   explicit KafkaClient(SimCluster& cluster) : cluster_(cluster) {}
 
-  /// This share of the attempts arrives late, and as many lose their response.
+  /// This share of the attempts arrives late, and an equal share loses its response.
   void set_mishaps(double share) { mishaps_ = share; }
   /// The node for the next requests, until one fails.
   void use(NodeId node) { node_ = node; }
@@ -61,14 +61,14 @@ class KafkaClient {
 
   /// One attempt. kRequestTimedOut without a response.
   io::Flow<KafkaError> attempt(KafkaRequest request);
-  /// Repeats it through any node as long as the error allows that.
+  /// Repeats the request through any node as long as its error is retriable.
   io::Flow<KafkaError> call(KafkaRequest request);
-  /// Sends both without waiting in between. The error of the second.
+  /// Sends both requests without waiting in between. Returns the error of the second.
   io::Flow<KafkaError> pipeline(KafkaRequest first, KafkaRequest second);
 
   io::Flow<Delayed> delay(KafkaRequest request);
   io::Flow<KafkaError> deliver(Delayed delayed);
-  /// Within a second. Nobody hears the response.
+  /// Delivers the request within a second. Nobody hears the response.
   void deliver_later(Delayed delayed);
   /// Attempts that got no response, so far.
   std::uint64_t unanswered() const { return unanswered_; }

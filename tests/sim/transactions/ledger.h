@@ -16,7 +16,7 @@ namespace walrus::sim {
 
 class Ledger {
  public:
-  /// Of a transaction, from 1. It begins the values of its records, and is the offset that it commits.
+  /// A transaction's number, from 1. The values of its records begin with it, and it is the offset that it commits.
   using Number = std::uint64_t;
   using Records = std::map<std::int64_t, std::string>;  ///< values by offset
   /// Stands for the records that belong to no transaction.
@@ -51,7 +51,7 @@ class Ledger {
   const std::set<Number>& offsets(const std::string& id) { return ids_[id].offsets; }
   /// `before`: offsets() when the request was sent.
   void stable_offset(std::int64_t offset, const std::set<Number>& before);
-  /// Whether `records` has all that are known to be committed, except those that compaction may have removed.
+  /// Whether `records` has all records known to be committed, except those that compaction may have removed.
   bool has_all(const std::string& topic, const Records& records);
   /// These are the committed records of a restored cluster, by topic. Each transaction has to be there whole or not at
   /// all, and those that are `due` have to be there.
@@ -60,7 +60,7 @@ class Ledger {
   std::vector<std::string> groups() const;
   std::uint64_t count(bool committed) const;
   void found(std::string what);
-  /// The first one; empty when there was none.
+  /// The first violation; empty when there was none.
   const std::string& violation() const { return violation_; }
 
  private:
@@ -74,7 +74,7 @@ class Ledger {
   };
   struct Id {
     std::size_t instances = 0;
-    std::size_t fenced = 0;  // the instances below it
+    std::size_t fenced = 0;  // instances below this number are fenced
     std::set<Number> offsets;
   };
   struct Record {
@@ -85,10 +85,10 @@ class Ledger {
   struct Topic {
     bool compacted = false;
     std::map<std::int64_t, Record> records;       // acknowledged ones
-    std::map<std::string, std::int64_t> offsets;  // of their values
+    std::map<std::string, std::int64_t> offsets;  // the offset of each record, by value
     std::map<std::pair<ProducerId, std::uint32_t>, std::int64_t> markers;
     std::map<Epoch, std::int64_t> last_stable;
-    std::int64_t stable = 0;  // the highest of them
+    std::int64_t stable = 0;  // the highest offset in last_stable
   };
 
   /// `evidence` begins with the invariant's name.

@@ -27,11 +27,11 @@ class TransactionalProducer {
                         std::chrono::milliseconds timeout = limits::kMaxTransactionTimeout)
       : client_(cluster), ledger_(ledger), id_(std::move(id)), protocol_(protocol), timeout_(timeout) {}
 
-  /// As a new instance.
+  /// Initializes the producer as a new instance.
   io::Flow<KafkaError> init();
   /// Aborts what is open, and goes on with the next epoch.
   io::Flow<KafkaError> raise_epoch();
-  /// Nothing in v2, or if the transaction has the topic.
+  /// Adds the topic to the transaction. Does nothing in v2, or if the transaction has the topic already.
   io::Flow<KafkaError> add(std::string topic);
   /// One record. The first write after an end begins the next transaction.
   io::Flow<KafkaError> write(std::string topic, std::string key = "key");
@@ -52,9 +52,9 @@ class TransactionalProducer {
   Protocol protocol() const { return protocol_; }
   /// The producer id and epoch.
   std::pair<std::int64_t, std::int16_t> identity() const { return {producer_, epoch_}; }
-  /// Of the record that was acknowledged last.
+  /// The offset of the record that was acknowledged last.
   std::int64_t last_offset() const { return last_offset_; }
-  /// Begins one if none is open.
+  /// The open transaction. Begins a transaction if none is open.
   Ledger::Number transaction();
 
  private:

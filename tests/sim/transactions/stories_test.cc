@@ -357,7 +357,7 @@ TEST_P(UndisturbedStory, ANodeThatHasMissedARollReadsNoOpenOrAbortedRecord) {
 
 TEST_P(UndisturbedStory, ALeaderThatStillLoadsItsTransactionsNeitherGuessesNorRolls) {
   ASSERT_EQ(write(), kOk);
-  // The next leader asks this one where the transaction lies, and waits until it has seen the roll.
+  // The next leader asks the old leader where the transaction lies, and waits until the old one has seen the roll.
   intercept([&old = *cluster_.node(leader())](const metadata::Command& command) {
     if (command.has_seal_and_open()) old.freeze_view(900ms);
     return false;

@@ -46,7 +46,7 @@ class TransactionStory : public testing::TestWithParam<std::tuple<Protocol, Dist
     const KafkaError added = is_v1() ? step(producer_.add(topic)) : KafkaError::kNone;
     return added == KafkaError::kNone ? step(producer_.write(topic, key)) : added;
   }
-  /// A whole transaction as one step. The offset of its record.
+  /// Runs a whole transaction as one step. Returns the offset of its record.
   std::int64_t transact(bool commit, const std::string& topic = kInputTopic, const std::string& key = "key") {
     EXPECT_EQ(step(producer_.write(topic, key)), KafkaError::kNone);
     EXPECT_EQ(bed_.await(producer_.end(commit)), KafkaError::kNone);
@@ -70,7 +70,7 @@ class TransactionStory : public testing::TestWithParam<std::tuple<Protocol, Dist
     bed_.until([this] { return state()->unfinished.empty(); }, "the markers");
   }
 
-  /// On all nodes, also after a restart.
+  /// Intercepts proposals on all nodes, also after a restart.
   void intercept(FaultyMetadata::Intercept intercept) {
     intercept_ = std::move(intercept);
     for (const NodeId id : cluster_.up()) cluster_.node(id)->intercept_proposals(intercept_);
@@ -101,7 +101,7 @@ class TransactionStory : public testing::TestWithParam<std::tuple<Protocol, Dist
     intercept(intercept_);
     bed_.until([&] { return cluster_.node(node)->ready() && cluster_.newest_view()->is_up(node); }, "a restart");
   }
-  /// To another leader.
+  /// Rolls the topic to another leader.
   void roll(const std::string& topic) { roll(topic, {leader(topic)}); }
   void roll(const std::string& topic, const std::vector<NodeId>& avoid) {
     const Epoch epoch = bed_.partition(topic)->last().epoch;
@@ -118,8 +118,8 @@ class TransactionStory : public testing::TestWithParam<std::tuple<Protocol, Dist
     bed_.until(has_rolled, "a roll");
   }
   void fail_over(const std::string& topic) {
-    // The segment after a failover has two replicas, and would not survive the next one.
-    // A leader that has not seen the restart yet only transfers it.
+    // The segment after a failover has two replicas, and would not survive the next failover.
+    // A leader that has not seen the restart yet only transfers the segment.
     for (int i = 0; i < 10 && bed_.partition(topic)->last().replicas.size() < cluster_.ids().size(); ++i) {
       roll(topic, {});
     }

@@ -30,7 +30,7 @@ class Testbed {
   void until(std::function<bool()> condition, std::string_view what);
   /// Waits until all transactions are finished, then reads all topics and offsets. REQUIRES: all faults are healed.
   void check();
-  /// The first one; empty when there was none.
+  /// The first violation; empty when there was none.
   const std::string& violation() const {
     return invariants.violation().empty() ? ledger.violation() : invariants.violation();
   }

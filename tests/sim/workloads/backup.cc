@@ -1,4 +1,4 @@
-// The workloads of the bucket. It fails now and then, and stays sound all the same (S1, S2, S4, S6). Topics are
+// The workloads of the bucket. The bucket fails now and then, but stays consistent (S1, S2, S4, S6). Topics are
 // restored under new names while faults go on. Some checkpoints are restored as clusters, which all workloads check
 // (B1).
 #include <fmt/core.h>
@@ -141,7 +141,7 @@ class BackupWorkload : public Workload {
   backup::Timeline timeline_ = 0;
   metadata::Version seen_ = 0;  // checkpoints up to here are saved, or older than the topics
   std::list<Saved> saved_;
-  std::map<std::string, std::string> copies_;  // the original of each
+  std::map<std::string, std::string> copies_;  // the original topic of each restored copy
   std::uint64_t restores_ = 0;
   std::string wrong_;
 };

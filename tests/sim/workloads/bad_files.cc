@@ -1,5 +1,5 @@
-// One node's files, and the sealed segments of all, are damaged among all other faults. The invariants hold the
-// replicas to what they had.
+// One node's files, and the sealed segments of all nodes, are damaged among all other faults. The invariants check the
+// replicas against what they had before.
 #include <fmt/core.h>
 
 #include "io/random.h"
@@ -26,7 +26,7 @@ class BadFilesWorkload : public Workload {
   }
 
  private:
-  /// Doubt ends with the segments that were open at the damage.
+  /// A node may doubt only its replicas of the segments that were open when the damage happened.
   std::string suspect_replica(NodeId id) const {
     const metadata::ViewPtr view = run_.cluster.newest_view();
     for (const metadata::PartitionPtr& partition : backup::all_partitions(*view)) {
@@ -48,7 +48,7 @@ struct Range {
   io::Duration high;
 };
 
-/// Of the node with the bad disk.
+/// Adds faults for the node with the bad disk.
 void add_faults(const ChaosOptions& options, FaultKind kind, Range pause, Range lasts, std::vector<Fault>& faults) {
   io::Random random(options.seed ^ (0xbadu * static_cast<unsigned>(kind)));
   const NodeId node = node_with_bad_disk(options.seed, nodes_of(options));

@@ -76,7 +76,7 @@ class MirrorWorkload : public Workload {
     if (const std::vector<NodeId> up = standby_.up(); !up.empty())
       submit(standby_, up[random().below(up.size())], request);
   }
-  /// Until the reply is OK, and has `wanted`.
+  /// Repeats the request until the reply is OK and contains `wanted`.
   std::string insist(const std::string& request, std::string_view wanted = {}) {
     const auto attempt = [&] {
       skip_stopped();
@@ -187,7 +187,7 @@ class MirrorWorkload : public Workload {
   }
 
   SimRun& run_;
-  std::optional<Nemesis> nemesis_;  // it hears the last messages of the standby
+  std::optional<Nemesis> nemesis_;  // hears the last messages of the standby site
   SimCluster standby_;
   std::vector<std::string> partitions_;
   std::string forced_;

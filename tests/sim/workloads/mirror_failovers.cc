@@ -33,7 +33,7 @@ struct Site {
   Site(std::uint64_t seed, SimCluster& in_world_of)
       : cluster({.seed = seed, .frequent_snapshots = seed % 2 == 0, .source = &in_world_of}) {}
 
-  /// Also while all nodes are down.
+  /// Works even while all nodes are down.
   metadata::ViewPtr view() {
     const metadata::ViewPtr now = cluster.newest_view();
     if (now && now->version() > newest->version()) newest = now;
@@ -338,7 +338,7 @@ class FailoversWorkload : public Workload {
   std::vector<SiteWrite> writes_;
   std::map<std::uint32_t, Offset> committed_;       // by partition, at the active site since the last reversal
   std::map<std::uint32_t, Offset> deleted_before_;  // by partition, at either site
-  bool keeps_deleted_ = false;                      // a reversal has asked for it
+  bool keeps_deleted_ = false;                      // a refused reversal has asked for --keep-deleted
   std::string violation_;
 };
 

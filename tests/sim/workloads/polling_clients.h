@@ -32,7 +32,7 @@ class PollingClients : public Workload {
     io::TimePoint next = {};
   };
 
-  /// Some node is up.
+  /// Called only while some node is up.
   virtual void step() = 0;
   /// From a response to the client's next request, after the faults.
   virtual io::Duration pause_when_healed() const { return std::chrono::milliseconds(500); }

@@ -87,7 +87,7 @@ class FullDisksWorkload : public RecordsWorkload {
   static constexpr io::Duration kFullFor = 6s;
   static constexpr int kMaxEmptySegments = 40;  // other faults leave a few
 
-  /// Not a disk that a fault has filled.
+  /// Leaves alone a disk that a fault has filled.
   void shrink(NodeId id) {
     constexpr std::uint64_t kAmple = 512 * limits::kMiB;
     io::SimDisk& disk = cluster_.disk(id);

@@ -99,8 +99,8 @@ class ShareGroupsWorkload : public PollingClients {
   }
 
   std::array<Worker, 3> workers_{};
-  std::set<Offset> accepted_;                  // a worker has said so
-  std::map<Offset, io::TimePoint> confirmed_;  // and has got the response
+  std::set<Offset> accepted_;                  // a worker has sent an acknowledgement
+  std::map<Offset, io::TimePoint> confirmed_;  // the worker has also got the response
   Offset checked_;
   bool has_queue_ = false;
   bool drained_ = false;

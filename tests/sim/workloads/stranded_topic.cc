@@ -61,7 +61,7 @@ Result<backup::CheckpointName> StrandedTopic::strand() {
   std::string wrong = write_checkpointed_records();
   if (wrong.empty()) wrong = request(fmt::format("PUT {} {}", kStrandedTopic, kCheckpointedRecords));
   if (!wrong.empty()) return fail(ErrorCode::kUnavailable, wrong);
-  // Written by now or not, the next checkpoint cannot learn where the open segment ends.
+  // Whether or not the record is written by now, the next checkpoint cannot learn where the open segment ends.
   const metadata::PartitionPtr partition = cluster_.newest_view()->find_partition(kStrandedTopic);
   holder_ = partition->last().leader;
   cluster_.kill_process(holder_);

@@ -146,7 +146,7 @@ class TransactionsWorkload : public Workload {
     co_await producer.write_offset();
   }
 
-  /// Not to the compacted topic: a record that the ledger has not heard of must not replace one that it knows.
+  /// Spares the compacted topic: a record that the ledger has not heard of must not replace one that it knows.
   io::Flow<> write_plain() {
     TransactionalProducer producer(bed_.cluster, bed_.ledger, "", Protocol::kV1);
     while (!stopping_) {
@@ -198,7 +198,7 @@ class TransactionsWorkload : public Workload {
 
   const ChaosOptions options_;
   Testbed bed_;
-  std::map<Ledger::Number, std::int64_t> commit_times_;  // when their producers heard of it
+  std::map<Ledger::Number, std::int64_t> commit_times_;  // when each producer learned of its commit
   CommittedReader worker_{bed_.cluster, bed_.ledger, kOtherTopic};
   bool stopping_ = false;
   std::list<io::RunningFlow> producers_;

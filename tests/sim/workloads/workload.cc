@@ -16,8 +16,8 @@ void keep_clocks(const ChaosOptions&, std::vector<Fault>& faults) {
   std::erase_if(faults, [](const Fault& fault) { return fault.kind == FaultKind::kClockJump; });
 }
 
-// Compaction is first, since it may begin with a long absence of one node. The mirror and the backup come after those
-// that they check.
+// Compaction is first, since it may begin with a long absence of one node. The mirror and the backup come after the
+// workloads that they check.
 constexpr auto kKinds = std::to_array<WorkloadKind>({
     {"compaction", "idempotent producers write and delete keys, in all codecs; readers scan the topic",
      compaction_workload, "", 6},
@@ -42,10 +42,10 @@ constexpr auto kKinds = std::to_array<WorkloadKind>({
     {"backup", "a bucket that fails; restores of topics and of the whole cluster", backup_workload, "records", 6,
      keep_clocks},
     {"eviction", "short segments, which the nodes delete once the bucket has them", eviction_workload, "backup", 6},
-    // Its nodes wait forever after a restart, so it cannot run beside workloads that leave a node down.
+    // This workload's nodes wait forever after a restart, so it cannot run beside workloads that leave a node down.
     {"lost-writes", "one disk forgets its last writes, while a second node lags and a third is late",
      bad_files_workload, "records", 2, add_lost_writes, true},
-    // It does not use the run's own cluster.
+    // This workload does not use the run's own cluster.
     {"mirror-failovers", "two more clusters change roles, as planned and by force, while their topic and group change",
      mirror_failovers_workload, "", metadata::kPromotionLevel, nullptr, true},
 });

@@ -28,7 +28,7 @@ class Workload {
   virtual void tick() {}
   /// What its clients have seen so far. The run ends early at a violation.
   virtual std::string violation() const { return {}; }
-  /// All faults are healed: it begins nothing new.
+  /// Called when all faults are healed. The workload begins nothing new.
   virtual std::string stop() { return {}; }
   virtual std::string check() { return {}; }
   /// `restored` comes from a checkpoint of the run, and has to have all that was acknowledged before `since_ms`.
@@ -44,7 +44,7 @@ struct SimRun {
   Invariants& invariants;
   std::vector<std::unique_ptr<Workload>> workloads = {};
   io::TimePoint healed = {};        ///< when the faults ended
-  TopicClients* records = nullptr;  ///< those of the workload "records"
+  TopicClients* records = nullptr;  ///< the clients of the workload "records"
 
   /// The partitions that there are now.
   std::vector<std::string> partitions() const;
@@ -58,16 +58,16 @@ struct WorkloadKind {
   std::string_view what;
   std::unique_ptr<Workload> (*make)(SimRun& run) = nullptr;
   std::string_view needs = {};  ///< the name of an earlier kind
-  std::uint32_t level = 2;      ///< of the oldest release that can run it
+  std::uint32_t level = 2;      ///< the metadata level of the oldest release that can run the workload
   void (*change_faults)(const ChaosOptions& options, std::vector<Fault>& faults) = nullptr;
   bool only_by_name = false;  ///< no seed draws it, and it is not among "all"
 };
 
 std::span<const WorkloadKind> workload_kinds();
-/// Those that the options name, or that the seed draws; and those that they need.
+/// The workloads that the options name or the seed draws, and the workloads that these need.
 std::vector<const WorkloadKind*> workloads_of(const ChaosOptions& options);
 
-// Each file of this folder has some of them.
+// The other files of this folder define these workloads.
 std::unique_ptr<Workload> records_workload(SimRun& run);
 std::unique_ptr<Workload> large_batches_workload(SimRun& run);
 std::unique_ptr<Workload> idle_partitions_workload(SimRun& run);
