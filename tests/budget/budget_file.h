@@ -26,8 +26,8 @@ struct Line {
 std::optional<std::vector<Line>> parse_budget(std::string_view text);
 std::string format_budget(const std::vector<Line>& lines);
 
-/// How far a count may lie above its budget before it fails: another minor version of the compiler or of a library
-/// moves it by a little, a change of the code by more. And below: then the budget should be lowered.
+/// How far a count may lie above its budget before it fails, or below it before the budget should be lowered.
+/// Another minor version of the compiler or of a library moves a count by a little, a change of the code by more.
 struct Margin {
   double share;
   double absolute;

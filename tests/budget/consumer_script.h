@@ -20,7 +20,7 @@ class ConsumerScript {
   explicit ConsumerScript(const Workload& workload)
       : verb_(workload.verb), partitions_(static_cast<std::int32_t>(workload.partitions)) {}
 
-  /// REQUIRES: the request before has its response.
+  /// REQUIRES: the previous request has been answered.
   Exchange next();
 
  private:
@@ -31,7 +31,7 @@ class ConsumerScript {
   Exchange commit() const;
   Exchange heartbeat() const;
   Exchange join_share_group() const;
-  /// Accepts the records of the one before.
+  /// Also accepts the records of the previous ShareFetch.
   Exchange share_fetch();
 
   const Verb verb_;

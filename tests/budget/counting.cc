@@ -15,7 +15,7 @@ std::uint64_t count = 0;
 }
 }  // namespace
 
-// With names of their own in the symbol table, so that callgrind finds them.
+// These functions have plain names in the symbol table, so that callgrind finds them.
 extern "C" __attribute__((noinline)) void walrus_budget_counted(const std::function<void()>& body) { body(); }
 extern "C" __attribute__((noinline)) void walrus_budget_aside(const std::function<void()>& body) { body(); }
 
@@ -45,7 +45,7 @@ std::vector<std::string> toggles() { return {"walrus_budget_counted", "walrus_bu
 
 extern "C" {
 
-// The names under which glibc exports its own; see "Replacing malloc" in its manual.
+// The names under which glibc exports its own allocator; see "Replacing malloc" in its manual.
 // NOLINTBEGIN(bugprone-reserved-identifier,readability-identifier-naming)
 void* __libc_malloc(std::size_t size);
 void* __libc_calloc(std::size_t items, std::size_t size);

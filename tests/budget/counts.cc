@@ -20,9 +20,9 @@ namespace {
 
 constexpr const char* kValgrind = "/usr/bin/valgrind";
 constexpr auto kValgrindTimeout = std::chrono::minutes(5);
-/// Turns of the server that are counted; as many come before them.
+/// Turns of the server that are counted; as many uncounted turns come first.
 constexpr std::uint64_t kTurns = 64;
-/// Those that need a turn for each request are told apart from the timers only by more of them.
+/// A workload with one request per turn needs more turns, so that its cost stands out from that of the timers.
 constexpr std::uint64_t kLoneTurns = 1000;
 
 /// With many topics, the syncs of segment files complete in the background. By chance that takes few wake-ups of the

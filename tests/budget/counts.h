@@ -12,7 +12,7 @@ namespace walrus::budget {
 struct CountOptions {
   std::filesystem::path directory;      ///< on a disk; folders are made in it and removed
   bool instructions = true;             ///< needs valgrind, and takes the most time
-  std::filesystem::path callgrind_out;  ///< where its file stays for callgrind_annotate; empty: it is removed
+  std::filesystem::path callgrind_out;  ///< where callgrind's file stays for callgrind_annotate; empty: it is removed
 };
 
 /// Throws std::runtime_error when a process does not do what it should.

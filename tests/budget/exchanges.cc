@@ -27,7 +27,7 @@ Exchange text_exchange(std::string_view head, std::string_view tail, const std::
   return exchange;
 }
 
-/// Of "OK <first> <count> …".
+/// The count in "OK <first> <count> …".
 std::uint64_t fetched_records(std::string_view text) {
   const auto after_first = text.find(' ', 3);
   WALRUS_ASSERT(text.starts_with("OK ") && after_first != std::string_view::npos, "the answer to a FETCH");
@@ -37,7 +37,7 @@ std::uint64_t fetched_records(std::string_view text) {
   return count;
 }
 
-/// `min_bytes`: of the response, for each partition.
+/// The response must have more than `min_bytes` for each partition.
 template <class Response>
 Exchange kafka_exchange(std::int16_t key, std::int16_t version, const auto& request, std::size_t min_bytes) {
   const std::string frame = kafka_frame(key, version, kafka::write_message(request, version, false));

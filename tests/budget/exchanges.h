@@ -13,7 +13,7 @@ namespace walrus::budget {
 
 std::string kafka_frame(std::int16_t key, std::int16_t version, std::string_view body);
 
-/// One for each topic of the workload. A request of Kafka's protocol has a record for each partition.
+/// One exchange for each topic of the workload. A request of Kafka's protocol has a record for each partition.
 std::vector<Exchange> exchanges(const Workload& workload, Verb verb);
 
 }  // namespace walrus::budget

@@ -24,7 +24,7 @@ LockstepClients::LockstepClients(LoneNode& node, Protocol protocol, std::size_t 
       buffer_(kReceiveBytes, '\0') {
   for (Connection& connection : connections_) {
     connection.socket = node.connect(protocol);
-    // All of a round fits, so that sending never waits for the server, which is this thread.
+    // A whole round fits into the buffer, so that sending never waits for the server, which is this thread.
     const int size = 4 * 1024 * 1024;
     ::setsockopt(connection.socket, SOL_SOCKET, SO_SNDBUF, &size, sizeof size);
     fill(connection);
@@ -62,7 +62,7 @@ void LockstepClients::send() {
 bool LockstepClients::receive() {
   bool complete = true;
   for (Connection& connection : connections_) {
-    // All that has come: once the server has written everything, its next turn would wait forever.
+    // Reads all that has come: once the server has written everything, its next turn would wait forever.
     while (connection.answered < depth_) {
       const ssize_t size = ::recv(connection.socket, buffer_.data(), buffer_.size(), MSG_DONTWAIT);
       WALRUS_ASSERT(size != 0, "the server has closed a connection");

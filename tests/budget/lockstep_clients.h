@@ -21,7 +21,7 @@ struct Exchange {
 
 class LockstepClients {
  public:
-  /// Each connection has `depth` requests in flight; the exchanges go round, one after the other.
+  /// Each connection has `depth` requests in flight; the exchanges are used round-robin.
   LockstepClients(LoneNode& node, Protocol protocol, std::size_t connections, std::size_t depth,
                   std::vector<Exchange> exchanges);
   ~LockstepClients();
@@ -34,7 +34,7 @@ class LockstepClients {
   /// Reads what there is; true when everything sent is answered.
   bool receive();
 
-  /// Answered so far: see Exchange::count.
+  /// The requests or records answered so far: see Exchange::count.
   std::uint64_t done() const { return done_; }
 
  private:

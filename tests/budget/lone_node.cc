@@ -30,7 +30,7 @@ using boost::asio::ip::tcp;
 namespace {
 const NodeId kSelf(1);
 constexpr const char* kKafkaAddress = "127.0.0.1:9092";
-/// Small enough for a run to use several files of the log, so that their turn-over is in the count.
+/// Small enough for a run to use several files of the log, so that the count includes their rotation.
 constexpr std::uint64_t kWalFileBytes = 8 * limits::kMiB;
 }  // namespace
 

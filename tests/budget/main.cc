@@ -26,7 +26,7 @@ struct Arguments {
   std::vector<std::string> only;
   budget::CountOptions count{.directory = "."};
   bool no_instructions = false;
-  // Of the processes that this program starts.
+  // Options of the child processes that this program starts.
   std::string serve;
   std::uint64_t turns = 0;
   std::string serve_directory;

@@ -32,7 +32,7 @@ class MemoryDisk final : public io::Disk {
   using Content = std::vector<char>;
   struct Completion {
     std::variant<io::Done, io::ReadDone> done;
-    std::size_t size = 0;  ///< read
+    std::size_t size = 0;  ///< bytes read
   };
   /// For files: runs with the tasks that `loop` runs next.
   void complete_soon(io::Loop& loop, Completion completion);
@@ -42,7 +42,7 @@ class MemoryDisk final : public io::Disk {
 
   std::map<std::string, std::shared_ptr<Content>> files_;  // null: a directory
   std::vector<Completion> completions_;
-  std::vector<Completion> completing_;  // kept for its memory
+  std::vector<Completion> completing_;  // a member, to reuse its capacity
 };
 
 }  // namespace walrus::budget

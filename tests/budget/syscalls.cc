@@ -14,7 +14,7 @@
 namespace walrus::budget {
 namespace {
 
-/// Numbers that no kernel knows: all that happens is that the tracer sees them.
+/// System call numbers that no kernel knows. Their only effect is that the tracer sees them.
 constexpr long kStartMark = 0x77a1b001;
 constexpr long kStopMark = 0x77a1b002;
 

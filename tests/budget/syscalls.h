@@ -1,4 +1,4 @@
-// System calls of a program that is run for it, counted by number with ptrace, which needs no privilege for one's own
+// Runs a program and counts its system calls by number with ptrace, which needs no privilege for one's own
 // child. The program says which of its calls count: between count_syscalls(true) and count_syscalls(false), on whatever
 // thread of it.
 #pragma once

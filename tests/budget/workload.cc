@@ -11,11 +11,11 @@ namespace walrus::budget {
 
 namespace {
 
-/// What readers read was written in batches of so many records.
+/// The records that text readers read are written in batches of kFillConnections * kFillDepth records.
 constexpr std::size_t kFillConnections = 16;
 constexpr std::size_t kFillDepth = 64;
 
-/// So many turns of the server; what was answered in them.
+/// Runs `turns` turns of the server. Returns the number of requests or records answered in them.
 std::uint64_t run(LockstepClients& clients, std::uint64_t turns, const std::function<void()>& serve_once) {
   const std::uint64_t before = clients.done();
   for (; turns > 0; --turns) {
@@ -101,7 +101,7 @@ Counted serve(const Workload& workload, std::uint64_t turns, const std::filesyst
   LockstepClients writers(node, protocol, fills ? kFillConnections : workload.connections,
                           fills ? kFillDepth : workload.depth, exchanges(workload, write));
   LockstepClients readers(node, protocol, workload.connections, workload.depth, exchanges(workload, workload.verb));
-  // Twice as many as are counted: what grows once has grown by then, and readers have something to read.
+  // A warm-up, so that what grows once has grown. For readers it is twice as long, so that they have enough to read.
   run(writers, (reads ? 2 : 1) * turns, uncounted);
   if (reads) run(readers, turns, uncounted);
   const std::uint64_t messages_before = node.messages();

@@ -9,7 +9,7 @@
 
 namespace walrus::budget {
 
-/// Those from kProduce on are Kafka's; kConsume is its Fetch. kFetch, kProduce and kConsume are counted by record.
+/// The verbs from kProduce on are Kafka's; kConsume is its Fetch. kFetch, kProduce and kConsume are counted by record.
 enum class Verb : std::uint8_t {
   kPut,
   kGet,
@@ -31,7 +31,7 @@ struct Workload {
   std::uint32_t partitions = 1;  ///< of each topic
   std::size_t shards = 1;
   Verb verb = Verb::kPut;
-  bool system_calls = true;  ///< are counted; not where the log's own rhythm decides how many a request has
+  bool system_calls = true;  ///< whether they are counted; false where the log's timing decides their number
 };
 
 const std::vector<Workload>& workloads();
@@ -43,7 +43,7 @@ struct Counted {
   std::uint64_t messages = 0;  ///< between shards
 };
 
-/// Runs the workload for so many turns, after as many that are not counted; in a turn each connection has `depth`
+/// Runs the workload for `turns` turns, after as many that are not counted; in a turn each connection has `depth`
 /// requests answered. An empty directory means the disk in memory. System calls are marked for a tracer. Ends the
 /// program when something goes wrong.
 Counted serve(const Workload& workload, std::uint64_t turns, const std::filesystem::path& directory);

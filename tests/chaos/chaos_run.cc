@@ -139,7 +139,7 @@ class Run {
     for (const std::string& violation : nemesis.violations()) complain(violation);
   }
 
-  /// All faults are over: every producer must get on by itself.
+  /// All faults are over: every producer must make progress without help.
   void settle() {
     const auto healed = Clock::now();
     if (!test::eventually([this] { return cluster_.formed(); }, kSettleTime)) complain("a node does not come back");

@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kMaxOfAKind = 5;
 constexpr std::uint64_t kNowhere = std::numeric_limits<std::uint64_t>::max();
 
-/// Collects sentences, the first few of each kind.
+/// Collects violations, the first few of each kind.
 class Complaints {
  public:
   explicit Complaints(TopicVerdict& verdict) : verdict_(verdict) {}
@@ -86,7 +86,7 @@ void check_outcomes(const TopicHistory& history, const Places& places, Complaint
   }
 }
 
-/// From the back: nothing may have been sent after something that follows it was acknowledged.
+/// Walks the log backwards. No record may have been sent after a later record of the log was acknowledged.
 void check_order(const std::vector<RecordId>& log, const Places& places, Complaints& complaints) {
   auto acknowledged = Clock::time_point::max();
   RecordId by;
@@ -148,7 +148,7 @@ class Deliveries {
     }
   }
 
-  /// EMPTY promises that everything acknowledged before it was asked has been handed out before it was said.
+  /// An EMPTY reply promises that every record acknowledged before its GET was handed out before the reply.
   void check_empties() {
     std::vector<std::pair<Clock::time_point, Clock::time_point>> empties;  // asked, said
     for (const ConsumerLog* consumer : history_.consumers) {
@@ -179,7 +179,7 @@ class Deliveries {
   const Places& places_;
   TopicVerdict& verdict_;
   Complaints& complaints_;
-  std::vector<std::optional<Clock::time_point>> first_;  // when the GET that brought it first was sent
+  std::vector<std::optional<Clock::time_point>> first_;  // by offset: when the GET that first got it was sent
   std::uint64_t lost_gets_ = 0;
 };
 
@@ -223,7 +223,7 @@ std::vector<RecordId> check_copies(const SegmentLayout& segment, const std::vect
   std::vector<RecordId> content = best->records;
   if (segment.sealed && content.size() > segment.entries) content.resize(segment.entries);
 
-  // Of an open segment a quorum of replicas must have whatever was acknowledged.
+  // A quorum of an open segment's replicas must have every acknowledged record.
   std::ranges::sort(ends, std::greater());
   const std::size_t quorum = segment.replicas.size() / 2 + 1;
   const std::uint64_t commit = ends.size() < quorum ? segment.base : ends[quorum - 1];

@@ -1,4 +1,4 @@
-// Holds what the clients of one topic saw against what lies on every replica, after all faults are healed and all nodes
+// Compares what the clients of one topic saw with what is on every replica, after all faults are healed and all nodes
 // are stopped. docs/internals/invariants.md has the names.
 //
 // Checked: copies of a segment are equal wherever they overlap (I4) and whole where the metadata says so (I8); bases

@@ -12,7 +12,7 @@ namespace walrus::chaos {
 /// False when this process may not mount.
 bool enter_mount_namespace();
 
-/// Makes an image of this many bytes beside `directory` and mounts it there; what went wrong, or nothing.
+/// Makes an image of the given size beside `directory` and mounts it there; what went wrong, or nothing.
 std::string mount_small_disk(const std::filesystem::path& directory, std::uint64_t bytes);
 void unmount(const std::filesystem::path& directory);
 

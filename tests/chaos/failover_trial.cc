@@ -60,7 +60,7 @@ class Trials {
   }
 
  private:
-  /// The leader of the open segment, once that has a replica on every node (as far as it wants).
+  /// Waits until the open segment has three replicas, or one on every node of a smaller cluster. Returns its leader.
   std::uint64_t wait_for_all_replicas() {
     std::uint64_t leader = 0;
     const std::size_t wanted = std::min<std::size_t>(options_.nodes, 3);
@@ -135,7 +135,7 @@ class Trials {
     if (status.ended.code != 0) throw std::runtime_error("the cluster does not get well: " + status.output);
   }
 
-  /// Until each has heard OK after the loss, and for a while longer.
+  /// Waits until each writer has got an OK after the loss, and for a while longer.
   void wait_for_progress(const std::map<std::uint64_t, std::vector<Producer*>>& by_node, Clock::time_point lost_at) {
     const bool all = test::eventually([&] {
       return std::ranges::all_of(by_node, [&](const auto& node) {

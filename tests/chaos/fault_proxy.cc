@@ -21,7 +21,7 @@
 namespace walrus::chaos {
 namespace {
 
-constexpr auto kLongestWait = std::chrono::milliseconds(20);  // rules change without a word to the proxies
+constexpr auto kLongestWait = std::chrono::milliseconds(20);  // proxies are not notified when rules change
 
 sockaddr_in address_of(const std::string& host, std::uint16_t port) {
   sockaddr_in address{};
@@ -35,7 +35,7 @@ int new_socket() { return ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NO
 
 void set_option(int socket, int level, int name, int value) { ::setsockopt(socket, level, name, &value, sizeof value); }
 
-/// Without a goodbye: the other side sees a reset.
+/// Closes without a FIN: the other side sees a reset.
 void reset_and_close(int socket) {
   if (socket < 0) return;
   const linger now{.l_onoff = 1, .l_linger = 0};
@@ -146,7 +146,7 @@ void FaultProxy::run() {
       const auto events = [](bool in, bool out) { return static_cast<short>((in ? POLLIN : 0) | (out ? POLLOUT : 0)); };
       sockets.push_back({link->caller_socket_, events(link->up_.wants_bytes(), link->down_.due(down)), 0});
       sockets.push_back({link->target_socket_, events(link->down_.wants_bytes(), link->up_.due(up)), 0});
-      // A side that has ended but may not say so yet would wake the poll for ever.
+      // A side whose end may not be passed on yet would wake the poll for ever.
       if (!link->up_.wants_bytes() && !link->down_.due(down)) sockets[sockets.size() - 2].fd = -1;
       if (!link->down_.wants_bytes() && !link->up_.due(up)) sockets.back().fd = -1;
       if (const auto due = link->up_.next_due(up)) until = std::min(until, *due);

@@ -57,7 +57,7 @@ class FaultProxy {
   int listener_ = -1;
   int wake_ = -1;
   std::mt19937_64 random_;
-  std::list<std::unique_ptr<Link>> links_;  // of the thread
+  std::list<std::unique_ptr<Link>> links_;  // used by the proxy's thread only
   std::mutex mutex_;
   std::set<std::uint64_t> to_reset_;  // under the mutex; 0: all
   std::atomic<bool> stopped_ = false;

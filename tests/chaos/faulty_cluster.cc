@@ -76,7 +76,7 @@ bool FaultyCluster::formed() {
       const auto metrics = member.node->metrics();
       if (!metrics.at("leader_id").is_number() || metrics.at("leader_id") == 0) return false;
       if (metrics.at("cluster_size") < members_.size()) return false;
-      // Before that the only disk with the metadata could be the next that is wiped.
+      // Until all voters have joined, the next wipe could hit the only disk with the metadata.
       if (metrics.at("voters") < std::min(members_.size(), limits::kMaxVoters)) return false;
     } catch (const std::runtime_error&) {  // not listening yet
       return false;

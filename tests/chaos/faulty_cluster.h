@@ -41,13 +41,13 @@ class FaultyCluster {
   FaultProxy& proxy(std::uint64_t id) { return *members_.at(id).proxy; }
   LinkRules& rules() { return rules_; }
   const Ports& ports() const { return ports_; }
-  /// Of the present nodes, as bootstrap.servers has them.
+  /// The Kafka addresses of the current nodes, in the form of bootstrap.servers.
   std::string kafka_servers() const;
   /// At 127.0.0.1, without a proxy.
   std::uint16_t kafka_port(std::uint64_t id) const { return members_.at(id).kafka_port; }
 
   bool paused(std::uint64_t id) const { return members_.at(id).paused; }
-  /// Ended although nobody has asked it to.
+  /// The nodes that have ended although nobody asked them to.
   std::vector<std::uint64_t> ended_by_themselves();
 
   void kill_hard(std::uint64_t id);
@@ -57,7 +57,7 @@ class FaultyCluster {
   void resume(std::uint64_t id);
   void wipe(std::uint64_t id);  ///< of a node that does not run
   std::uint64_t add();          ///< starts a new node, which joins; its id
-  /// Of a node that the cluster has removed. Its process ends now, if it has not.
+  /// Forgets a node that the cluster has removed. Its process ends now, if it has not.
   void forget(std::uint64_t id);
   /// Stops all; what went wrong, or nothing.
   std::string stop_all();

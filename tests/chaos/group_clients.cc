@@ -20,7 +20,7 @@ constexpr std::size_t kWorkers = 3;
 constexpr std::size_t kMaxViolations = 5;
 }  // namespace
 
-/// "OK <first> <count> <next> <end>\n" and records, of a lease each after its tries.
+/// "OK <first> <count> <next> <end>\n" and records. In a lease, each record follows its delivery count.
 struct GroupClients::Given {
   std::uint64_t first = 0;
   std::uint64_t next = 0;
@@ -72,7 +72,7 @@ class GroupClients::Worker {
       (void)route_.ask(fmt::format("NACK {} work {}", clients_.topic_, given.first));
       return;
     }
-    // What was done is said until somebody has heard it.
+    // The ACK is repeated until a node confirms it.
     const std::string ack = fmt::format("ACK {} work {}-{}", clients_.topic_, given.first, given.next - 1);
     while (!clients_.stopped_) {
       const auto reply = route_.ask(ack);

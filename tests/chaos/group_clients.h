@@ -27,7 +27,7 @@ class GroupClients {
   GroupClients& operator=(const GroupClients&) = delete;
 
   const std::string& topic() const { return topic_; }
-  /// Everybody goes on until all of so many records are done and committed; false when that takes longer.
+  /// The clients go on until `records` records are done and committed; false if that does not happen in time.
   bool finish(std::uint64_t records, std::chrono::seconds patience);
   // After finish().
   std::vector<std::string> check(const std::vector<RecordId>& log) const;
@@ -52,12 +52,12 @@ class GroupClients {
   const std::string topic_;
   std::atomic<bool> stopped_ = false;
   std::atomic<bool> finishing_ = false;
-  mutable std::mutex mutex_;  // for all below
+  mutable std::mutex mutex_;  // guards all members below
   std::vector<std::string> violations_;
   std::map<std::uint64_t, RecordId> seen_;  // by offset
   std::uint64_t committed_ = 0;             // by an answered COMMIT
   std::uint64_t asked_to_commit_ = 0;
-  std::map<std::uint64_t, std::uint64_t> done_;  // heard that an offset is done; how many were before
+  std::map<std::uint64_t, std::uint64_t> done_;  // acknowledged offset → how many were acknowledged before it
   std::set<std::uint64_t> given_;
   std::uint64_t given_count_ = 0;
   std::vector<std::thread> threads_;

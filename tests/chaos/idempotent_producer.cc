@@ -17,7 +17,7 @@ namespace {
 constexpr auto kLastTries = 20s;
 }  // namespace
 
-/// The records that are written next, all or none, until that is known.
+/// The records that are written next, all or none. They are kept until the outcome is known.
 class IdempotentProducer::Batch {
  public:
   bool empty() const { return records_ == 0; }

@@ -24,7 +24,7 @@ class IdempotentProducer {
   // After join().
   const ProducerLog& log() const { return log_; }
   std::uint64_t tried_again() const { return tried_again_; }
-  /// Answers that such a producer never gets.
+  /// The replies received that an idempotent producer must never get.
   const std::vector<std::string>& violations() const { return violations_; }
 
  private:

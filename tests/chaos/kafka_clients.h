@@ -56,8 +56,8 @@ class KafkaClients {
   std::atomic<std::uint64_t> acknowledged_count_ = 0;
   std::atomic<std::uint64_t> read_count_ = 0;
   std::atomic<std::uint64_t> rebalances_ = 0;
-  std::mutex mutex_;              // of all that follows
-  std::set<std::string> unread_;  // acknowledged
+  std::mutex mutex_;              // guards all members below
+  std::set<std::string> unread_;  // acknowledged, and not read yet
   std::map<std::pair<Partition, std::int64_t>, std::string> records_;
   std::map<std::string, std::pair<Partition, std::int64_t>> places_;
   std::map<Partition, std::int64_t> committed_;

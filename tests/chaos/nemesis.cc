@@ -21,7 +21,7 @@ constexpr int kRemoveAttempts = 20;
 constexpr auto kGoodbye = 30s;   // from the removal of a node to the end of its process
 constexpr auto kUnnoticed = 2s;  // from the end of a process to our looking at it, at most
 
-/// Its start is over: before that SIGTERM ends it like any process.
+/// Whether the node has finished starting. Before that, SIGTERM ends it like any process.
 bool answers(const test::Node& node) {
   try {
     return test::Connection(node.client_port(), 1s).request("METRICS").starts_with("OK ");
@@ -109,8 +109,8 @@ void Nemesis::begin_one() {
   if ((this->*kind.begin)()) ++counts_[kind.name];
 }
 
-/// A node that ended without being told to is a bug, unless its disk was full, for which there are exit codes: 5 while
-/// it works, 3 when it cannot even start, which takes room for what only its log has.
+/// A node that ended without being told to is a bug, unless its disk was full. Then its exit code is 5 if it was
+/// running, or 3 if it could not start: a start needs disk space for the records that only its log has.
 void Nemesis::watch() {
   for (const std::uint64_t id : cluster_.ended_by_themselves()) {
     const auto how = cluster_.node(id).wait_until_ended();
@@ -155,7 +155,7 @@ bool Nemesis::kill() {
   return true;
 }
 
-/// Those that another fault keeps busy are down or paused already.
+/// Nodes that another fault keeps busy are down or paused already.
 bool Nemesis::kill_all() {
   if (!free_node()) return false;
   while (const auto node = free_node()) {
@@ -224,7 +224,7 @@ bool Nemesis::can_spare(std::uint64_t node) {
         }
       }
     }
-  } catch (const std::runtime_error&) {  // no answer, no licence
+  } catch (const std::runtime_error&) {  // without an answer, the node cannot be spared
     return false;
   }
   return true;
@@ -281,7 +281,7 @@ void Nemesis::remove_later(std::uint64_t node, int attempts) {
     tell(fmt::format("remove node {}: {}", node, reply));
     if (reply == "OK") {
       cluster_.rules().heal_all();
-      // The others have to tell it, which takes a majority of them: their faults end meanwhile.
+      // The other nodes have to tell the removed one, which takes a majority. So their faults end during the wait.
       const auto has_ended = [this, node] {
         end_faults();
         return !cluster_.node(node).running();

@@ -22,8 +22,8 @@ namespace walrus::chaos {
 struct NemesisOptions {
   std::uint64_t seed = 1;
   std::size_t at_a_time = 3;
-  std::size_t least_nodes = 5;  ///< no removal below
-  std::size_t max_nodes = 7;    ///< no addition above
+  std::size_t least_nodes = 5;  ///< no node is removed below this size
+  std::size_t max_nodes = 7;    ///< no node is added above this size
   bool verbose = false;
   bool outages = false;         ///< all nodes may be killed at once
   std::set<std::string> kinds;  ///< only these; empty: all that can be had
@@ -51,7 +51,7 @@ class Nemesis {
   struct Fault {
     std::string kind;
     Clock::time_point until;
-    std::uint64_t node = 0;  // busy until then; 0: none
+    std::uint64_t node = 0;  // kept busy by the fault; 0: none
     std::function<void()> end;
   };
   struct Kind {
@@ -79,7 +79,7 @@ class Nemesis {
   bool split();
 
   void begin_one();
-  void end_faults();  ///< whose time is up
+  void end_faults();  ///< ends the faults whose time is up
   void watch();
   void tell(const std::string& what);
   void hold(const std::string& kind, std::uint64_t node, std::chrono::milliseconds duration, std::function<void()> end);
@@ -101,7 +101,7 @@ class Nemesis {
   const Clock::time_point started_ = Clock::now();
   Clock::time_point next_ = Clock::now();
   std::vector<Fault> active_;
-  std::map<std::uint64_t, Clock::time_point> filled_;  // disks that are, or were: until when that excuses an end
+  std::map<std::uint64_t, Clock::time_point> filled_;  // nodes whose disk was filled: until when a start may fail
   std::vector<std::string> told_;
   std::map<std::string, std::size_t> counts_;
   std::vector<std::string> violations_;

@@ -40,7 +40,7 @@ class ProxiedPipe {
 
   std::deque<Piece> queue_;
   std::size_t queued_ = 0;
-  std::size_t written_ = 0;  // of the front
+  std::size_t written_ = 0;  // bytes of the queue's first piece
   bool ended_ = false;
 };
 

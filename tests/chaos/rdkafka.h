@@ -25,9 +25,9 @@ inline rd_kafka_conf_t* new_settings(const std::map<std::string, std::string>& v
   return settings;
 }
 
-/// Takes `settings`.
+/// Takes ownership of `settings`.
 inline Client open_client(rd_kafka_type_t type, rd_kafka_conf_t* settings) {
-  rd_kafka_conf_set_log_cb(settings, nullptr);  // it tells of each lost connection
+  rd_kafka_conf_set_log_cb(settings, nullptr);  // librdkafka would log each lost connection
   std::array<char, 512> error{};
   Client client(rd_kafka_new(type, settings, error.data(), error.size()), rd_kafka_destroy);
   if (!client) throw std::runtime_error(error.data());

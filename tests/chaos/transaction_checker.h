@@ -1,4 +1,4 @@
-// Holds what one transactional producer was told against what committed readers saw (docs/internals/invariants.md).
+// Compares what one transactional producer was told with what committed readers saw (docs/internals/invariants.md).
 //
 // Its n-th transaction writes n to each partition of one topic, sets or deletes a key of a compacted topic, and commits
 // n as an offset. Pure.
@@ -37,7 +37,7 @@ struct TransactionHistory {
   std::vector<Attempt> attempts;
   std::map<std::int64_t, std::int64_t> offsets;  ///< the stable offset before the n-th transaction; -1 for none
   Reading live;                                  ///< of a reader that went through the faults
-  Reading last;                                  ///< of one that began after them
+  Reading last;                                  ///< of a reader that began after the faults
 };
 
 /// The first violation of each kind.

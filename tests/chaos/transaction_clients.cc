@@ -131,7 +131,7 @@ class TransactionClients::Reader {
     rd_kafka_assign(consumer_.get(), all.get());
   }
 
-  /// Until nothing comes for a moment.
+  /// Reads until nothing comes for a moment.
   void read() {
     while (rd_kafka_message_t* message = rd_kafka_consumer_poll(consumer_.get(), 20)) {
       if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) note(*message);
@@ -187,7 +187,7 @@ void TransactionClients::produce(const std::stop_token& stop, std::size_t id, st
     Instance instance(current_servers(), id);
     for (bool alive = instance.init() && instance.note_offset(history); alive && !stop.stop_requested();) {
       std::this_thread::sleep_for(20ms);
-      const bool last = finishing_;  // it sets a key, by which readers know the end of the table
+      const bool last = finishing_;  // the last transaction sets a key, by which readers know the end of the table
       const std::int64_t number = std::ssize(history.attempts);
       // Ever more keys, so that some keep an old value through many cleanings.
       history.attempts.push_back({.key = std::uniform_int_distribution<std::int64_t>(0, number / 3)(random),

@@ -43,7 +43,7 @@ class TransactionClients {
   bool has_last_commits(Reading TransactionHistory::* reading) const;
   bool cleaned() const;
 
-  std::mutex mutex_;  // of servers_
+  std::mutex mutex_;  // guards servers_
   std::string servers_;
   std::atomic<bool> finishing_ = false;
   std::atomic<std::size_t> producing_ = kIds;

@@ -23,7 +23,7 @@ class Backup : public ::testing::Test {
     Connection connection = node.connect();
     for (int i = from; i < to; ++i) ASSERT_EQ(connection.request("PUT logs " + std::to_string(i)), "OK");
   }
-  /// Of a node that is stopped.
+  /// Backs up the record files of a stopped node.
   static void take(const Node& node) {
     for (const char* part : {"topics", "shard_0", "shard_1"}) {
       if (std::filesystem::exists(node.folder() / part)) copy(node.folder() / part, backup_of(node) / part);
@@ -67,7 +67,7 @@ TEST_F(Backup, OfTheOnlyCopyCanBeReadAndIsNotWrittenOver) {
   EXPECT_THAT(found.output, AllOf(HasSubstr("segment 1: offsets 30 to 39 are missing, the copy here ends at 30"),
                                   HasSubstr("segment 2: offsets 40 to 49 are missing"), Not(HasSubstr("no damage"))));
 
-  for (int start = 0; start < 2; ++start) {  // it does not forget
+  for (int start = 0; start < 2; ++start) {  // the node still knows of the loss after a restart
     node.start_and_wait();
     EXPECT_THAT(node.request("FETCH logs 0 max=20"), StartsWith("OK 0 20 20 "));
     EXPECT_THAT(node.request("FETCH logs 29 max=20"), StartsWith("OK 29 1 30 "));

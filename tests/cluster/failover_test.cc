@@ -1,5 +1,5 @@
 // Replicated topics whose nodes are killed, frozen or wiped: they go on elsewhere, nothing acknowledged is lost, and
-// who cannot know says so.
+// a node that cannot know an outcome says so.
 #include <gtest/gtest.h>
 #include <sys/wait.h>
 
@@ -120,7 +120,7 @@ TEST_F(Failover, OfAFrozenLeaderLeavesItNothingToAcknowledgeWhenItWakesUp) {
   constexpr std::uint64_t kSent = 50;
   std::string frames;
   for (std::uint64_t i = 0; i < kSent; ++i) frames += frame("PUT logs asleep-" + std::to_string(i));
-  asleep.send_bytes(frames);  // these wait in the kernel for the one that believes to be the leader
+  asleep.send_bytes(frames);  // these wait in the kernel for the node that believes it is the leader
   const std::string reply = probe_until_served(other);
   const auto sealed = segments(other).front();
   thaw(frozen);
@@ -134,7 +134,7 @@ TEST_F(Failover, OfAFrozenLeaderLeavesItNothingToAcknowledgeWhenItWakesUp) {
     if (answer == "OK") acknowledged.insert("asleep-" + std::to_string(i));
     if (answer != "OK" && !answer.starts_with("ERR outcome unknown")) refused.insert("asleep-" + std::to_string(i));
   }
-  // Whatever it said OK to went to the next segment; the sealed one is as it was.
+  // Whatever the frozen node acknowledged went to the next segment; the sealed one is as it was.
   EXPECT_EQ(segments(frozen).front(), sealed);
   const auto log = read_all(other);
   EXPECT_EQ(std::ranges::count_if(log, [](const auto& record) { return record.starts_with("before-"); }), 50);

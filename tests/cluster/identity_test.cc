@@ -35,7 +35,7 @@ class Identity : public ::testing::Test {
 };
 
 TEST_F(Identity, ANodeOfAnotherClusterIsRefused) {
-  // It bootstrapped a cluster of its own, and then takes the ports and the place of node 3.
+  // The foreign node bootstraps a cluster of its own, and then takes the ports and the place of node 3.
   Node& third = cluster_.node(3);
   third.stop();
   std::filesystem::rename(third.folder(), elsewhere_ / "kept");

@@ -1,4 +1,4 @@
-// How a cluster grows: five voters, the rest standbys; joining in any order and through any member.
+// How a cluster grows: five voters, the rest observers; joining in any order and through any member.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -64,7 +64,7 @@ TEST(Membership, AnInitialPeerIsAsGoodAsAJoin) {
 
 TEST(Membership, OneOfSeveralJoinAddressesIsEnough) {
   Cluster cluster(2);
-  cluster.node(2).options().join = "127.0.0.1:" + std::to_string(free_port());  // nobody
+  cluster.node(2).options().join = "127.0.0.1:" + std::to_string(free_port());  // nobody listens there
   cluster.node(2).options().flags = {"--join", cluster.node(1).raft_address()};
   cluster.start();
   EXPECT_EQ(cluster.node(2).request("REGISTER logs"), "OK");

@@ -24,7 +24,7 @@ class OldMetadata : public ::testing::Test {
     for (int i = from; i < to; ++i) ASSERT_EQ(connection.request("PUT " + topic + " old-" + std::to_string(i)), "OK");
   }
 
-  /// Both for a node that is stopped.
+  /// The node must be stopped, for this function and the next.
   void save_metadata(const Node& node) const { std::filesystem::copy(node.folder() / "raft", saved(node)); }
   /// Without its witness, as in a directory of an older version, only the segments show that the metadata is old.
   void put_metadata_back(const Node& node, bool keeps_witness = false) const {
@@ -60,7 +60,7 @@ class OldMetadata : public ::testing::Test {
     ASSERT_EQ(node.request("REGISTER logs segment_entries=2"), "OK");
     put(node, "logs", 0, 400);
   }
-  /// Returns what the file has then.
+  /// Returns the new content of the file.
   static std::string zero_second_block(const std::filesystem::path& log) {
     std::fstream(log).seekp(4096) << std::string(4096, '\0');
     return read_file(log);

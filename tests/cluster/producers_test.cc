@@ -26,7 +26,7 @@ class IdempotentWriter {
   void stop() { stopping_ = true; }
   std::uint64_t acknowledged() const { return acknowledged_; }
   std::uint64_t tries() const { return tries_; }
-  /// What an answer said that none should; empty when all is well.
+  /// The text of a reply that must never come; empty when all is well.
   const std::string& fault() const { return fault_; }
   const std::vector<std::uint64_t>& offsets() const { return offsets_; }
 
@@ -108,7 +108,7 @@ TEST_F(Producers, WriteOnceAcrossRollsKillsAndRestarts) {
 
   Connection reader = cluster_.node(2).connect();
   const std::vector<std::string> log = drain(reader, "logs");
-  // The one that was being tried at the end may be there, too.
+  // The record that was being tried at the end may be there, too.
   ASSERT_GE(log.size(), writer.acknowledged());
   ASSERT_LE(log.size(), writer.acknowledged() + 1);
   for (std::size_t i = 0; i < log.size(); ++i) ASSERT_EQ(log[i], std::to_string(i));

@@ -14,7 +14,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr int kRecords = 450;  // of 100 in a segment
+constexpr int kRecords = 450;  // a segment has 100
 
 const std::map<std::string, std::string> kSettings{
     {"WALRUS_MAX_SEGMENT_ENTRIES", "100"}, {"WALRUS_MONITOR_CHECK_MS", "200"}, {"WALRUS_REPAIR_GRACE_S", "1"}};
@@ -96,7 +96,7 @@ TEST_F(Repair, ANodeThatSleptThroughItsRemovalIsToldWhenItWakes) {
   ASSERT_EQ(::kill(node(2).pid(), SIGSTOP), 0);
   ASSERT_EQ(node(3).request("REMOVE 2"), "OK");
   ASSERT_TRUE(eventually([&] { return node(1).metrics().at("cluster_size") == 3; }));
-  // No leader that removed it is there any more to tell it.
+  // After these restarts, the Raft leader that removed node 2 is no longer there to tell it.
   for (const std::size_t number : {1, 3, 4}) {
     node(number).kill_hard();
     node(number).start_and_wait();
@@ -141,7 +141,7 @@ TEST(NewNode, GetsItsShareOfRecordsAndLeaders) {
       for (const std::size_t i : {0u, 1u}) moved += segments.at(i).at("replicas") == nlohmann::json::array({2}) ? 1 : 0;
       led += segments.back().at("leader_node") == 2 ? 1 : 0;
     }
-    return moved >= 2 && led == 2;  // of 48 MB it lacks less than limits::kBalanceSlackBytes then
+    return moved >= 2 && led == 2;  // of 48 MB, node 2 then lacks less than limits::kBalanceSlackBytes
   };
   ASSERT_TRUE(eventually(has_its_share)) << old.request("NODES");
   for (const std::string& topic : topics) {

@@ -209,7 +209,7 @@ TEST_F(Frames, OfAClientThatNeverReadsStopThatClientOnly) {
   std::size_t accepted = 0;
   while (accepted < kFarTooMuch) {
     const std::size_t sent = greedy.send_what_fits(some_requests, 200ms);
-    if (sent == 0) break;  // the node reads no more from this one
+    if (sent == 0) break;  // the node reads no more from this connection
     accepted += sent;
     if (sent < some_requests.size()) break;
   }

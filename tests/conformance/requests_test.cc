@@ -243,7 +243,7 @@ TEST_F(Requests, RefuseOtherTopicNames) {
     for (const char* verb : {"REGISTER ", "GET ", "STATE "}) {
       EXPECT_EQ(connection.request(verb + name), "ERR invalid topic name") << ::testing::PrintToString(verb + name);
     }
-    // PUT ends the topic at the first blank; all other names are as wrong there.
+    // In a PUT the topic ends at the first blank. Names without a blank are invalid there, too.
     if (name.find(' ') == std::string::npos) {
       EXPECT_EQ(connection.request("PUT " + name + " x"), "ERR invalid topic name") << ::testing::PrintToString(name);
     }

@@ -160,7 +160,7 @@ TEST_F(Startup, APortInUseIsRefusedByNumber) {
 }
 
 TEST_F(Startup, ADataDirectoryThatCannotBeWrittenIsRefusedByName) {
-  // A file where the directory should be: that also stops root.
+  // A file where the directory should be: unlike permissions, that stops root, too.
   std::ofstream(folder_ / "data") << "in the way";
   expect_refusal(with({}), kEnvironment, (folder_ / "data").string());
   EXPECT_EQ(read_file(folder_ / "data"), "in the way");

@@ -1,4 +1,4 @@
-// A clean stop waits for nobody who waits: clients hear at once that the node ends, whatever they were doing.
+// A clean stop does not wait for waiting clients: they hear at once that the node ends, whatever they were doing.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -39,7 +39,7 @@ class CleanStop : public SingleNode {
     return made;
   }
 
-  /// Less than the time that a client has to close its side, or to take a reply.
+  /// The stop must take less than the time that a client has to close its side, or to take a reply.
   void expect_quick_stop() {
     const auto begin = std::chrono::steady_clock::now();
     node_.stop();

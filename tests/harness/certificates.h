@@ -8,7 +8,7 @@ namespace walrus::test {
 
 class Certificates {
  public:
-  /// Everything lies in `folder`, which is there: <name>.crt and <name>.key.
+  /// All files go into `folder`, which must exist: <name>.crt and <name>.key.
   explicit Certificates(std::filesystem::path folder) : folder_(std::move(folder)) {}
 
   void make_ca(const std::string& name) const;
@@ -16,7 +16,7 @@ class Certificates {
     std::string name;  ///< common name, and that of the files
     std::string ca = "ca";
     std::string hosts = "DNS:localhost,IP:127.0.0.1";  ///< empty: none
-    int days = 30;                                     ///< how long it holds, from yesterday on; -1: it has ended
+    int days = 30;                                     ///< validity, counted from yesterday; -1: expired
   };
   void make(const Wanted& wanted) const;
 

@@ -158,8 +158,8 @@ std::uint16_t free_port() {
       ::getsockname(socket, reinterpret_cast<sockaddr*>(&address), &size) != 0) {
     throw std::runtime_error("no free port");
   }
-  // The socket stays bound until this process ends: so the kernel gives the port to nobody who asks for any, and one
-  // who asks for this one (with SO_REUSEADDR, as listeners do) gets it.
+  // The socket stays bound until this process ends. So the kernel never gives the port out as an ephemeral one, but a
+  // listener that binds it by number (with SO_REUSEADDR) gets it.
   return ntohs(address.sin_port);
 }
 

@@ -24,7 +24,7 @@ class Connection {
   ~Connection();
 
   void send_bytes(std::string_view bytes);
-  /// Sends until all is sent or nothing could be for `timeout`; how many bytes went.
+  /// Sends until all is sent, or nothing could be sent for the given time. Returns the number of bytes sent.
   std::size_t send_what_fits(std::string_view bytes, std::chrono::steady_clock::duration patience);
   void send(std::string_view text) { send_bytes(frame(text)); }
 

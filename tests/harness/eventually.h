@@ -10,7 +10,7 @@ namespace walrus::test {
 
 using namespace std::chrono_literals;
 
-/// What a healthy but busy machine never needs: every wait without a bound of its own.
+/// The default limit of every wait. A healthy machine never reaches it, even when busy.
 inline constexpr auto kTimeout = 60s;
 
 /// True as soon as `condition` is; false when it was not within `timeout`.

@@ -102,7 +102,7 @@ class KafkaPort:
         self.send(ProduceRequest[7](None, acks, timeout_ms, [(topic, [(partition, records)])]))
 
     def end_produce(self):
-        """The error and the offset."""
+        """Returns the error code and the offset of the response."""
         return self.receive().topics[0][1][0][1:3]
 
     def produce(self, *what, **how):

@@ -8,7 +8,7 @@
 namespace walrus::test {
 namespace {
 
-/// More nodes follow as standbys (docs/operating/cluster.md).
+/// Further nodes are observers, without a vote (docs/operating/cluster.md).
 constexpr std::size_t kMaxVoters = 5;
 
 std::string shards_under_test() {

@@ -23,7 +23,7 @@ struct NodeOptions {
   std::filesystem::path data_dir;
   std::string program;                             ///< empty: the walrusd under test
   std::string join;                                ///< HOST:PORT of a node's raft port; empty: bootstrap
-  std::vector<std::string> flags;                  ///< after all others
+  std::vector<std::string> flags;                  ///< passed after all other flags
   std::map<std::string, std::string> environment;  ///< only of this node
 };
 
@@ -33,7 +33,7 @@ class Node {
   explicit Node(NodeOptions options);
 
   void start();
-  /// Until METRICS names a leader.
+  /// Waits until METRICS names a leader.
   void wait_until_ready();
   void start_and_wait() {
     start();
@@ -67,7 +67,7 @@ class Node {
   nlohmann::json metrics() const;
   nlohmann::json state(const std::string& topic) const;
 
-  std::string errors() const { return read_file(errors_path()); }  ///< stderr of all its lives
+  std::string errors() const { return read_file(errors_path()); }  ///< stderr of all its runs
 
  private:
   std::filesystem::path errors_path() const;

@@ -54,7 +54,7 @@ class NodeCase(unittest.TestCase):
         return node
 
     def start_secured(self, *flags):
-        """With the administrator `root`, as whom cli() logs in from now on."""
+        """Starts a node with the administrator `root`, as whom cli() logs in from now on."""
         (self.folder / "first").write_text(f"root:{ROOT_PASSWORD}")
         (self.folder / "password").write_text(ROOT_PASSWORD)
         self.login += ["--user", "root", "--password-file", self.folder / "password"]

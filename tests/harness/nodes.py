@@ -87,7 +87,7 @@ class Client:
         return reply
 
     def ask(self, text, body=b""):
-        """What follows OK; asks until there is one."""
+        """Repeats the request until the reply is OK, and returns what follows the OK."""
         return until(lambda: (reply := self.once(text, body)).startswith(b"OK") and reply, text)[3:]
 
     def write_once(self, topic, producer, sequence):

@@ -28,7 +28,7 @@ bool NumberedWriter::write_until(std::uint64_t count, const std::function<void()
   std::thread thread([this] { run(); });
   const bool reached = eventually([&] { return acknowledged_ >= count; });
   event();
-  stopped_ = true;  // the event need not end the writer: at a killed leader there may be nothing of it in flight
+  stopped_ = true;  // the event may not end the writer: it may have nothing in flight at a killed leader
   thread.join();
   return reached;
 }

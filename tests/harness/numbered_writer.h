@@ -3,8 +3,8 @@
 //
 // What a reader may find of a writer: every acknowledged record, once, in order. A record whose reply never came may be
 // there or not. On one node that is a prefix: the log ends somewhere after the last acknowledged record. Through a
-// forwarding node it is not: while the leader dies, an early record may be lost in between and a later one held and
-// executed.
+// forwarding node it is not: while the leader dies, an early record may be lost on the way, and a later one delayed
+// and then executed.
 #pragma once
 
 #include <atomic>
@@ -34,7 +34,7 @@ class NumberedWriter {
   /// whether `count` was reached before the event.
   bool write_until(std::uint64_t count, const std::function<void()>& event = [] {});
 
-  /// Numbers below are known to be acknowledged.
+  /// All numbers below this one are known to be acknowledged.
   std::uint64_t acknowledged() const { return acknowledged_; }
   Written written() const { return {.prefix = prefix_, .acknowledged = acknowledged_, .sent = sent_}; }
   /// The first reply that was not OK; empty when there was none.

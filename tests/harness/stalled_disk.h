@@ -6,7 +6,7 @@
 
 namespace walrus::test {
 
-/// Empty: not used. stalled_disk.cc says what each does.
+/// An empty field is not used. stalled_disk.cc says what each does.
 struct DiskSwitches {
   std::string stalled = {};
   std::string slow = {};
