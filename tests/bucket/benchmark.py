@@ -45,7 +45,7 @@ def node_with(*flags, small_disk=False):
 
 
 def write(node, megabytes, limit=150):
-    """As fast as the node takes them, with four batches in flight. One that a full disk refuses is sent again."""
+    """Writes as fast as the node allows, with four batches in flight. A batch that a full disk refuses is sent again."""
     port, stored, began = KafkaPort(node), 0, time.monotonic()
     while stored < megabytes:
         assert time.monotonic() < began + limit, f"only {stored} MB were written in time"

@@ -85,7 +85,7 @@ class ExportTest(BucketCase):
         self.assertRegex(self.export(node).stderr, r"metadata is missing.*\n.*topic with id \d+: offsets 14 to 19 are missing")
 
     def test_missing_files_of_an_embedded_store_are_named(self):
-        """It has offsets 30 to 249 in segments of 100, and a cursor at 120."""
+        """The store has offsets 30 to 249 in segments of 100, and a cursor at 120."""
         for mode in ("stopped", "killed"):
             subprocess.run([os.environ["STORE_PROGRAM"], self.folder / mode, mode], timeout=60)
             done = self.try_cli(self.node(1), "export", self.folder / mode / "default")

@@ -133,7 +133,7 @@ def forwarder(port):
 
 @contextlib.contextmanager
 def seaweed(folder):
-    """Gives a function that passes a request on to it. The first PUT creates the bucket."""
+    """Gives a function that passes a request on to SeaweedFS. The first PUT creates the bucket."""
     folder.mkdir()
     identity = {"name": "test", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}], "actions": ["Admin"]}
     (folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
@@ -170,7 +170,7 @@ def succeeds(*command):
 
 @contextlib.contextmanager
 def minio(folder):
-    """Gives a function that passes a request on to it. It has the bucket `backup`."""
+    """Gives a function that passes a request on to MinIO, which has the bucket `backup`."""
     folder.mkdir()
     with hold_port() as held:
         port = held.getsockname()[1]
@@ -184,7 +184,7 @@ def minio(folder):
 
 @contextlib.contextmanager
 def garage(folder):
-    """The same, and a function that sets the bucket's quota."""
+    """Gives a function that passes a request on to Garage, and one that sets the quota of its bucket `backup`."""
     def administer(*words):
         return subprocess.run(["garage", "-c", folder / "garage.toml", *words], check=True, capture_output=True, text=True).stdout
 

@@ -28,7 +28,7 @@ class Browser:
             options.add_argument("--" + flag)
         options.add_experimental_option("prefs", {"download.default_directory": str(folder)})
         options.set_capability("goog:loggingPrefs", {"browser": "ALL", "performance": "ALL"})
-        options.accept_insecure_certs = True  # those that the tests make
+        options.accept_insecure_certs = True  # the tests make their own certificates
         launcher = folder / "driver"
         launcher.write_text('#!/bin/sh\nexec setpriv --pdeathsig KILL chromedriver "$@"\n')
         launcher.chmod(0o755)

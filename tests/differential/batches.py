@@ -37,7 +37,7 @@ def read_marker(record):
 
 
 def read_batches(data):
-    """The whole ones: Kafka may cut off the last."""
+    """Reads only the complete batches: Kafka may cut off the last one."""
     batches = []
     while len(data) >= 12 and (size := 12 + struct.unpack_from(">i", data, 8)[0]) <= len(data):
         batch = DefaultRecordBatch(data[:size])

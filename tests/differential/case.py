@@ -7,7 +7,7 @@ from connection import ITERATIONS, SALT, SALTED_PASSWORD
 
 
 class Case:
-    """`versions`: for each API those that both servers have. `turns` is shared by the cases of a run."""
+    """`versions`: for each API, the versions that both servers have. `turns` is shared by the cases of a run."""
 
     def __init__(self, seed, schemas, versions, turns, number):
         self.random, self.schemas, self.versions, self.turns = random.Random(seed), schemas, versions, turns
@@ -45,7 +45,7 @@ class Case:
         return [make() for _ in range(self.mostly(self.random.randint(1, most), 0, share=0.04))]
 
     def distinct(self, make, key, most=2):
-        """The same, in which no two have the same `key`, unless it is one item twice."""
+        """A list like that of some(), in which no two items have the same `key`, unless it is one item twice."""
         items = list({str(item[key] if key else item): item for item in self.some(make, most)}.values())
         return items * 2 if len(items) == 1 and self.chance(0.1) else items
 

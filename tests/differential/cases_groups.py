@@ -57,7 +57,7 @@ def delete_offsets(c):
 
 
 def join_in_vain(c):
-    """Nobody gets in by these."""
+    """Sends a JoinGroup with a flaw, so that no member joins."""
     flaw = c.pick({"MemberId": "nobody"}, {"SessionTimeoutMs": 100}, {"SessionTimeoutMs": 2_000_000}, {"GroupId": ""},
                   {"GroupId": "fence", "ProtocolType": ""}, {"GroupId": "fence", "Protocols": []})  # Kafka keeps an empty group of these
     c.ask("JoinGroup", {"GroupId": group_name(c), "SessionTimeoutMs": 60000, "RebalanceTimeoutMs": 60000, "ProtocolType": "consumer",
@@ -121,7 +121,7 @@ class Group:
                 c.pick(*REQUESTS)(c)
 
     def rebalance(self, waiting):
-        """`waiting` have joined already."""
+        """The members in `waiting` have joined already."""
         if set(self.members) - set(waiting):
             self.probe(3)
         for who in self.members:
@@ -186,7 +186,7 @@ def offsets(c):
 
 
 def other_groups(c):
-    """What one server takes and the other does not."""
+    """Requests that one server accepts and the other does not."""
     c.create_topic("@a")
     for name in ("", "@" + "g" * 1100):
         c.ask("OffsetFetch", {"GroupId": name, "Topics": None}, version=7)

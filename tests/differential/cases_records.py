@@ -123,7 +123,7 @@ def fetch_sessions(c):
 
 
 def sizes(c):
-    """Each asks once for what is costly, or parts the states of the servers."""
+    """Requests that are sent only once, because they are costly or make the servers' states diverge."""
     c.create_topic("@a")
     write(c, "@a", {"times": [0], "size": 1_048_600})
     c.ask("InitProducerId", {"TransactionalId": "@transaction", "TransactionTimeoutMs": 60000})

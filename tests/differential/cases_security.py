@@ -61,7 +61,7 @@ def alter_users(c):
 
 
 def describe_users(c):
-    everybody = None if c.who == "admin" else []  # Kafka never answers a null of one who may not ask
+    everybody = None if c.who == "admin" else []  # Kafka never answers a null list from a user who may not ask
     c.ask("DescribeUserScramCredentials", {"Users": c.mostly(c.distinct(lambda: {"Name": user_name(c)}, "Name"), everybody, share=0.3)})
 
 
@@ -125,7 +125,7 @@ def logins(c):
 
 
 def other_users(c):
-    """What one server takes and the other does not."""
+    """Requests that one server accepts and the other does not."""
     c.create_user()
     for entity, key in ((("user", "@user"), "consumer_byte_rate"), (("user", None), "producer_byte_rate"),
                         (("client-id", "@client"), "producer_byte_rate"), (("user", "@nobody"), "producer_byte_rate")):

@@ -24,7 +24,7 @@ TOPIC, BROKER = 2, 4
 
 
 def config(c):
-    """Valid on both, or on neither."""
+    """A config that is valid on both servers, or on neither."""
     name = c.pick("retention.ms", "retention.bytes", "segment.ms", "max.message.bytes", "cleanup.policy", "cleanup.policy", "retension.ms")
     return {"Name": name,
             "Value": c.mostly(c.pick(*CONFIGS[name]) if name == "cleanup.policy" else c.pick("5000", "7000", "x"), None, share=0.05)}
@@ -162,7 +162,7 @@ def spellings(c):
 
 
 def other_topics(c):
-    """What one server takes and the other does not."""
+    """Requests that one server accepts and the other does not."""
     c.create_topic("@a.b")
     for told in ({"ReplicationFactor": 3}, {"NumPartitions": 4097}, {"Name": "@a_b"}, {"Name": "__transaction_state"},
                  {"NumPartitions": -1, "ReplicationFactor": -1, "Assignments": [{"PartitionIndex": 0, "BrokerIds": [1]}]}):
@@ -176,7 +176,7 @@ def other_topics(c):
 
 
 def assignments(c):
-    """Manual ones. There is no node 0."""
+    """Manual assignments of replicas. There is no node 0."""
     manual = {"NumPartitions": -1, "ReplicationFactor": -1}
     for number, (counts, assigned) in enumerate([
             (manual, [(1, [1]), (0, [1]), (2, [1])]), (manual | {"NumPartitions": 1}, [(0, [1])]),

@@ -12,7 +12,7 @@ FIRST_OF_V2 = {"Produce": 12, "TxnOffsetCommit": 5, "EndTxn": 5}
 
 
 class Producer:
-    """Of protocol v1 or v2. An `epoch` is counted from the last one that the producer was told."""
+    """A producer of protocol v1 or v2. An `epoch` is counted from the last one that the producer was told."""
 
     def __init__(self, c, v2, name="@t", partition=0, group=cases_groups.GROUP):
         self.c, self.v2, self.name, self.partition, self.group, self.sequence = c, v2, name, partition, group, 0

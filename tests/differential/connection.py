@@ -24,7 +24,7 @@ class Connection:
         try:
             self.socket.sendall(write_request(*self.asked, request))
         except ConnectionError:
-            pass  # receive() tells
+            pass  # receive() reports the failure
 
     def receive(self):
         try:

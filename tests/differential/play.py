@@ -7,7 +7,7 @@ others are the administrator. What differs from run to run stands in requests an
     @logs          a name in the case's own namespace      id:@logs     the id of that topic; also id:zero and id:other
     member:one     the id that connection `one` was given  former:one   its id before that
     generation:one the generation that it was told         session      the id of the connection's fetch session
-    time:500       so many ms after the case's base time   hex:00ff     bytes
+    time:500       500 ms after the case's base time       hex:00ff     bytes
     producer:@t    the producer id of transactional id @t  epoch:-1     counted from the last one told for the step's `transaction`
     Records        a description (batches.py)              previous:one the member epoch before its last one
 
@@ -25,11 +25,11 @@ from batches import make_batch, read_batches
 from codec import ZERO_ID
 from connection import CLOSED, NO_ANSWER, Connection
 
-# Kafka answers these before its broker has applied them.
+# Kafka answers these requests before its broker has applied them.
 CHANGES = {"CreateTopics", "DeleteTopics", "CreatePartitions", "AlterConfigs", "IncrementalAlterConfigs", "CreateAcls", "DeleteAcls",
            "AlterUserScramCredentials", "AlterClientQuotas"}
 NOT_COMPARED = {"ErrorMessage", "BatchIndexErrorMessage"}
-# Of these it counts only whether they are set.
+# For these fields, the comparison checks only whether they are set.
 OWN_VALUES = {"Port", "ClusterId", "SessionId", "ProducerId", "LogDir", "TotalBytes", "UsableBytes", "FinalizedFeaturesEpoch",
               "LogEndOffset"}
 FOREIGN = re.compile(r"d[0-9a-f]{6}-.*|admin|fence|__consumer_offsets|__transaction_state|__share_group_state")

@@ -1,4 +1,4 @@
-"""One node of each, alike as far as settings go: clients log in by SCRAM, and `admin` may do everything."""
+"""One node of Kafka and one of Walrus, alike as far as settings go: clients log in by SCRAM, and `admin` may do everything."""
 
 import itertools
 import pathlib
@@ -55,7 +55,7 @@ class Kafka(apache_kafka.ApacheKafka):
             time.sleep(0.1)
 
     def await_changes(self, connection, in_background):
-        """The broker applies changes in their order, so it is done with all before a mark once it shows the mark after that."""
+        """The broker applies changes in order. So once it shows the second of two marks, all changes before the first are done."""
         time.sleep(0.1 * in_background)
         fence = {"ResourceType": 2, "ResourceName": "fence"}
         asked = {"Resources": [fence | {"ConfigurationKeys": ["retention.ms"]}]}
@@ -66,7 +66,7 @@ class Kafka(apache_kafka.ApacheKafka):
                     time.sleep(0.001)
 
     def await_arrival(self, connection, group):
-        """Of a request that is not answered yet. Kafka has many threads, so this can only be made likely."""
+        """Waits until an unanswered request has arrived. Kafka has many threads, so this can only be made likely."""
         time.sleep(0.1)
         connection.ask("DescribeGroups", 0, {"Groups": [group]})
 
@@ -96,9 +96,9 @@ class Walrus(Server):
             return {key: [first, last] for key, first, last in struct.iter_unpack(">hhh", answer.read(6 * count))}
 
     def await_changes(self, connection, in_background):
-        """It has applied a change before it answers."""
+        """Walrus has applied a change before it answers."""
 
     def await_arrival(self, connection, group):
-        """A second question comes back after all that the first one has found under way."""
+        """The second request is answered after all requests that were under way when the first one arrived."""
         for _ in range(2):
             connection.ask("DescribeGroups", 0, {"Groups": [group]})

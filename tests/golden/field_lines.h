@@ -73,7 +73,7 @@ inline FieldLines field_lines(const google::protobuf::FileDescriptor& file) {
   return lines;
 }
 
-/// Those of `lines` that are not among `others`.
+/// The elements of `lines` that are not among `others`.
 inline FieldLines lines_without(FieldLines lines, const FieldLines& others) {
   std::erase_if(lines, [&](const std::string& line) { return std::ranges::find(others, line) != others.end(); });
   return lines;

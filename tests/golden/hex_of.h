@@ -8,7 +8,7 @@
 
 namespace walrus {
 
-/// Two digits for each.
+/// Two hex digits for each byte.
 inline std::string hex_of(std::string_view bytes) {
   std::string hex;
   for (const char byte : bytes) hex += fmt::format("{:02x}", static_cast<unsigned char>(byte));

@@ -68,7 +68,7 @@ class Cluster:
         self.process.stdin.write(b"\n")
 
     def faults(self, seconds: float) -> Any:
-        """What they were, if they are over within this time."""
+        """The faults that were made, or None if they are not over within `seconds`."""
         return self.next_line() if select.select([self.process.stdout], [], [], seconds)[0] else None
 
     def stop(self) -> list[str]:

@@ -35,7 +35,7 @@ def sees_aborted(role: str) -> bool:
 
 
 def offsets_in(event: Event) -> dict[int, int]:
-    """Of a commit, by partition of `events`."""
+    """The offsets of a commit, by partition of `events`."""
     return {int(partition): offset for partition, offset in event.get("offsets", {}).items()}
 
 
@@ -82,6 +82,6 @@ class History:
         return {event["transaction"]: event["line"] for event in self.named[name] if "transaction" in event}
 
     def committed_transactions(self) -> set[str | None]:
-        """Those that were confirmed, or whose records are there. None stands for all records outside of transactions."""
+        """The transactions that were confirmed, or whose records are there. None stands for all records outside of transactions."""
         found = {self.transaction_of(read) for log in self.committed_log().values() for read in log.values()}
         return {None, *self.lines_by_transaction("committed"), *found}

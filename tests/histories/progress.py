@@ -7,7 +7,7 @@ from history import EVENTS, FINAL_READERS, PARTITIONS, ROLES, TABLE, WRITERS, Hi
 
 LARGE_BYTES = 512 * 1024
 SUCCESS = {"producer": "sent", "transactor": "committed", "classic": "committed", "consumer": "committed", "copier": "committed",
-           "share": "accepted"}  # of the others: "read"
+           "share": "accepted"}  # for all other roles: "read"
 
 
 def idle_since(history: History, line: int) -> Iterator[str]:
@@ -27,7 +27,7 @@ def idle_roles(history: History) -> Iterator[str]:
 
 
 def stalled_roles(history: History) -> Iterator[str]:
-    """And again on the healthy cluster: so each member of each group gets records."""
+    """Each role works again on the healed cluster, so each member of each group gets records."""
     return idle_since(history, history.named["healed"][0]["line"])
 
 

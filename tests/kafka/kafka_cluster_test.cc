@@ -88,7 +88,7 @@ TEST_F(KafkaCluster, NeitherARestartNorACrashCostsAGroupARebalance) {
   EXPECT_TRUE(reads_up_to(20)) << read_file(errors);
   EXPECT_EQ(count_rebalances(errors), 1U) << read_file(errors);
 
-  // One of them coordinates the group.
+  // One of the three nodes coordinates the group.
   for (std::size_t number = 1; number <= 3; ++number) {
     cluster_.node(number).kill_hard();
     std::this_thread::sleep_for(go_on);

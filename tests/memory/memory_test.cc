@@ -54,7 +54,7 @@ TEST_F(Memory, AnIdleConnectionNeedsLittleAlsoAfterItWasBusy) {
   const std::size_t before = resident();
   std::vector<Connection> connections;
   for (std::size_t i = 0; i < count; ++i) connections.push_back(node_.connect());
-  // Each has had buffers: several requests at once, and half of one that is completed later.
+  // Each connection has used buffers: several requests at once, and half of one that is completed later.
   const std::string put = frame("PUT idle " + std::string(1000, 'x'));
   for (Connection& connection : connections) connection.send_bytes(put + put + put.substr(0, 500));
   for (Connection& connection : connections) connection.send_bytes(put.substr(500));
@@ -110,7 +110,7 @@ TEST_F(Memory, ReadersThatTakeNothingAreHeldBackAtTheirBound) {
     reader.send_what_fits(gets, 100ms);
     highest = std::max(highest, resident());
   }
-  // However fast the machine is: the node takes records for them until all are at their bound.
+  // On a machine of any speed, the node takes records for the readers until all are at their bound.
   ASSERT_TRUE(eventually([&] {
     highest = std::max(highest, resident());
     const auto cursors = nlohmann::json::parse(node_.request("CURSORS slow").substr(3));
@@ -175,7 +175,7 @@ class StalledDisk : public Memory {
 TEST_F(StalledDisk, WritersAreHeldBackAtTheirBoundAndAllAreAnsweredLater) {
   constexpr std::size_t kWriters = 100;
   constexpr std::size_t kRecordBytes = 10'000;
-  constexpr std::size_t kRecordsEach = 1'000;  // 10 MB of each writer, more than one connection may have held
+  constexpr std::size_t kRecordsEach = 1'000;  // 10 MB of each writer, more than one connection may have pending
   for (std::size_t i = 0; i < 8; ++i) EXPECT_EQ(node_.request("REGISTER stall-" + std::to_string(i)), "OK");
   std::vector<Connection> writers;
   for (std::size_t i = 0; i < kWriters; ++i) writers.push_back(node_.connect());
@@ -197,7 +197,7 @@ TEST_F(StalledDisk, WritersAreHeldBackAtTheirBoundAndAllAreAnsweredLater) {
   EXPECT_LE(highest, before + resident_for(shards() * bound)) << (highest - before) / kMiB << " MiB";
   EXPECT_GE(sent, 20 * kMiB) << "too little was sent for this to say anything";
   go_on();
-  // On a busy machine the stall outlasts the time for which a request is held.
+  // On a busy machine the stall outlasts the time for which a request may be delayed.
   const auto answered = ::testing::AnyOf("OK", ::testing::StartsWith("ERR timed out: not carried out"));
   for (Connection& writer : writers) ASSERT_THAT(writer.receive(), answered);
   EXPECT_EQ(node_.request("PUT stall-0 last"), "OK");

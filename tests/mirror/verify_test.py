@@ -67,7 +67,7 @@ class VerifyTest(MirrorCase):
         self.write(self.source, "t", 100)
         self.await_copy("t")
         until(lambda: len(json.loads(self.cli(self.target, "state", "t"))["sealed_segments"]) > 0, "the copy's retention seals a segment")
-        time.sleep(3)  # in which that retention would delete it
+        time.sleep(3)  # long enough for the copy's retention to delete the segment
         self.assertNotIn("Warning", self.verify("--records"))
         there, here = (json.loads(self.cli(node, "topic", "describe", "t", "--json"))["options"] for node in (self.source, self.target))
         self.assertEqual(here, there)

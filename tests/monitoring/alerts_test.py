@@ -30,7 +30,7 @@ def instance(node):
 @needs_prometheus
 class WithPrometheus(NodeCase):
     def start_prometheus(self, nodes):
-        """Before the nodes, since it takes five seconds to discover its targets."""
+        """Call this before the nodes start, since Prometheus takes five seconds to discover its targets."""
         self.port = self.enterContext(hold_port()).getsockname()[1]
         (self.folder / "alerts.yml").write_text(shortened_rules())
         (self.folder / "prometheus.yml").write_text(yaml.safe_dump({

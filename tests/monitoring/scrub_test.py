@@ -21,7 +21,7 @@ class Scrub(NodeCase):
         return next(self.folder.rglob(f"node_{node.number}"))
 
     def first_segment(self, node, asked):
-        """Of a new topic `logs`, sealed and written out."""
+        """The first segment of a new topic `logs`, sealed and written out."""
         self.cli(asked, "topic", "create", "logs", "segment_entries=10")
         for number in range(12):
             self.cli(asked, "put", "logs", str(number).ljust(1000, "x"))

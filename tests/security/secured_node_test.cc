@@ -64,7 +64,7 @@ TEST_F(SecuredNode, ShowsItsPagesToWhoMaySeeTheCluster) {
 
 TEST_F(SecuredNode, TakesNewCertificatesWithoutBreakingAConnection) {
   expect_done(cli({"topic", "create", "orders"}));
-  // `tail --follow` holds its connection; what comes later must reach it.
+  // `tail --follow` keeps its connection open; what comes later must reach it.
   const auto output = folder_ / "followed";
   Process follower = Process::start(
       {.arguments = {walrus_cli_path(), "--addr", "localhost:" + std::to_string(node_.client_port()), "--tls-ca",

@@ -28,7 +28,7 @@ def epoch_end(client, epoch):
 
 
 def epochs(client, topic, count):
-    """Of the first records."""
+    """The leader epochs of the first records."""
     def read():
         batches = client.fetch(topic, 0)[0]["Records"]
         return len(batches) >= count and batches

@@ -19,7 +19,7 @@ def configure(client, configs, group="mail"):
 
 
 class Member:
-    """Of the share group `mail`. A record is its partition, its offset and its delivery count."""
+    """A member of the share group `mail`. A record is its partition, its offset and its delivery count."""
 
     def __init__(self, client, topic="jobs", name="a", joins=True):
         self.client, self.named, self.epoch = client, {"GroupId": "mail", "MemberId": name}, -1

@@ -59,7 +59,7 @@ class ThreeNodes(VersionsCase):
         topic = self.one.create("logs", 1, 2)  # partition 1 stays idle
         for _ in range(5):
             self.one.write(topic, int(time.time() * 1000))
-        time.sleep(10)  # the leaders check often for so long after a node has joined
+        time.sleep(10)  # the leaders check often during the first 10 s after a node has joined
         for count in (3, 2, 1, 2):
             self.assertEqual(errors(reassign(self.one, "logs", *[[1, 2, 3][:count]] * 2)), [0, 0])
             for client in reversed(self.clients):

@@ -63,7 +63,7 @@ class Transactions(NodeCase):
         node = self.start()
         client, name = Client([node]), 'a "quoted" \\ id'
         client.ask("REGISTER t")
-        # It cannot commit in the end: librdkafka asks for its coordinator again on a timer, and the refusal is fatal.
+        # This producer cannot commit in the end: librdkafka asks for its coordinator again on a timer, and the refusal is fatal.
         self.addCleanup(self.begin(self.producer([node], name), 1).purge)
         self.cli(node, "user", "add", "root", "--admin", stdin="secret\n")
         self.assertEqual(self.state([node])["held_back_by"], name)
@@ -94,7 +94,7 @@ class Transactions(NodeCase):
         slow, busy = self.producer(nodes, "slow"), self.producer(nodes, "busy")
         self.begin(busy, 1).commit_transaction(60)
         self.begin(slow, 2)
-        for number in range(3, 53):  # so many aborts that some move from the metadata to a marker
+        for number in range(3, 53):  # enough aborts that some move from the metadata to a marker
             self.begin(busy, number)
             busy.commit_transaction(60) if number % 5 == 0 else busy.abort_transaction(60)
         leader = nodes.pop(self.state(nodes)["leader_node"] - 1)

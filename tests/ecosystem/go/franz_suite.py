@@ -45,7 +45,7 @@ func hasOtherError(all []FetchError) bool {
 
 
 def integration_tests():
-    """Those that connect to KGO_SEEDS. The others need no broker, or a listener with a login, or dial fixed addresses."""
+    """The tests that connect to KGO_SEEDS. The others need no broker, or a listener with a login, or dial fixed addresses."""
     sources = "".join(path.read_text() for path in sorted(package_folder().glob("*_test.go")))
     return [test[1] for test in re.finditer(r"^func (Test\w+)\(.*?^}", sources, re.DOTALL | re.MULTILINE)
             if re.search(r"\b(newTestClient|tmpTopic\w*|adm)\(", test[0])]

@@ -14,7 +14,7 @@ KAFKA = HERE / "kafka"
 CONFIGURE = ["./configure", "--no-download", "--disable-optimization", "--disable-debug-symbols", "--disable-gssapi",
              "--disable-curl", "--disable-lz4-ext"]
 
-# To the suite's runner, and to no test: a file in tests/, a text that it has once, and what replaces that.
+# Changes to the suite's runner, never to a test: a file in tests/, a text that occurs once in it, and the replacement.
 CHANGES = [
     # $TESTS is the name of one test. Several tests have the same number.
     ("test.c", "!strstr(tests_to_run, testnum)", "strcmp(tests_to_run, test->name)"),

@@ -6,8 +6,8 @@ class Listed(NamedTuple):
     test: str
     subtest: str  # a pattern for "FUNCTION:LINE: ARGUMENTS"; empty for the whole test
     reason: str  # of a difference: its row in "What differs from Kafka" (docs/clients/kafka.md)
-    failure: str = ""  # it is a difference: it is run, and must fail with this in its output. Otherwise it is left out
-    variant: str = ""  # only in this one
+    failure: str = ""  # if set, the test is a difference: it runs, and must fail with this in its output. Otherwise it is left out
+    variant: str = ""  # if set, the entry applies only to this variant
 
 
 LISTED = [

@@ -40,7 +40,7 @@ class Outcome(NamedTuple):
 
 
 def broker_tests() -> list[str]:
-    """Those of this scenario. The suite flags the tests that need no broker, or only its mock cluster, as local."""
+    """The tests of this scenario. The suite flags the tests that need no broker, or only its mock cluster, as local."""
     table = (TESTS / "test.c").read_text().split("struct test tests[] = {")[1].split("{NULL}};")[0]
     entries = dict(entry.split(",", 1) for entry in table.split("_TEST(")[1:])
     assert not (gone := {each.test for each in LISTED} - set(entries)), f"librdkafka no longer has {gone}"

@@ -46,7 +46,7 @@ def follow(command):
 
 @contextlib.contextmanager
 def mirror_maker(command):
-    """In dedicated mode it listens on no port, unless dedicated.mode.enable.internal.rest is set."""
+    """In dedicated mode MirrorMaker listens on no port, unless dedicated.mode.enable.internal.rest is set."""
     script, settings = command.split()
     same(script, "connect-mirror-maker.sh")
     log = pathlib.Path(settings).with_suffix(".log").resolve()
@@ -55,7 +55,7 @@ def mirror_maker(command):
                                    stdin=subprocess.DEVNULL, stdout=output, stderr=output)
     try:
         yield
-        # It sets or deletes every config that the source knows, and only warns if that is refused.
+        # MirrorMaker sets or deletes every config that the source knows, and only warns if that is refused.
         same(re.findall(r"Could not (?:alter|create) .*\n.*", log.read_text()), [])
     except Exception:
         print(f"the log of MirrorMaker: {log}", flush=True)

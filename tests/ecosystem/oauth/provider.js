@@ -1,4 +1,4 @@
-// provider.js PORT FOLDER CONSOLE_URL SECONDS: a certified OpenID provider on 127.0.0.1, whose tokens last so many seconds.
+// provider.js PORT FOLDER CONSOLE_URL SECONDS: a certified OpenID provider on 127.0.0.1, whose tokens last SECONDS seconds.
 // Each start makes a new key, and publishes it beside the earlier ones in FOLDER.
 import { generateKeyPairSync } from "node:crypto";
 import fs from "node:fs";

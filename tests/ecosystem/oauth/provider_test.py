@@ -55,7 +55,7 @@ class ProviderTest(NodeCase):
         self.provider.wait()
 
     def block(self, words):
-        """Of the manual, with the addresses of this test."""
+        """A code block of the manual, with the addresses of this test."""
         text, = (each for each in re.findall(r"(?s)```\w+\n(.*?)```", PAGE) if words in each)
         return text.replace("https://login.example.com", self.issuer).replace("https://walrus.example.com/", self.console)
 

@@ -77,7 +77,7 @@ class Session:
         return consumer
 
     def note(self, message, **fields):
-        """Whether it is a record."""
+        """Returns whether the message is a record."""
         if message.error():
             self.log("error", text=str(message.error()))
             if message.error().fatal():

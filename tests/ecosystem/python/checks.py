@@ -17,7 +17,7 @@ def same(what: str, found: object, wanted: object) -> None:
 
 
 def eventually(what: str, find: Callable[[], object], wanted: object, patience: int = PATIENCE) -> None:
-    """For what other nodes hear of a little later."""
+    """Waits for a change that other nodes learn of a little later."""
     deadline = time.monotonic() + patience
     while (found := find()) != wanted:
         if time.monotonic() > deadline:

@@ -15,7 +15,7 @@ from confluent_kafka import Producer
 
 TOPIC = "rdkafka-slow-responses"
 RECORDS = 150
-DELAYS = {1: 0.5, 23: 0.8}  # at most so many seconds for the responses to Fetch and OffsetForLeaderEpoch
+DELAYS = {1: 0.5, 23: 0.8}  # the longest delay, in seconds, of the responses to Fetch and OffsetForLeaderEpoch
 
 listeners = {int(address.rsplit(":", 1)[1]): socket.create_server(("127.0.0.1", 0)) for address in os.environ["BOOTSTRAP"].split(",")}
 proxy_ports = {port: listener.getsockname()[1] for port, listener in listeners.items()}

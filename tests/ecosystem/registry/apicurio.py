@@ -31,7 +31,7 @@ def newest_java():
 
 @contextlib.contextmanager
 def registry():
-    """It keeps nothing on its own disk, and is killed at the end."""
+    """The registry keeps nothing on its own disk, and is killed at the end."""
     with socket.create_server(("127.0.0.1", 0)) as free:
         port = free.getsockname()[1]
     page = pathlib.Path(os.environ["DOCS"], "clients/other-programs.md").read_text().replace("walrus:9092", os.environ["BOOTSTRAP"])

@@ -14,7 +14,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 BOOTSTRAP = os.environ["BOOTSTRAP"]
 ON_WALRUS = "WALRUS_CLI" in os.environ
 
-# Below org.apache.kafka.tools.
+# The main classes, below org.apache.kafka.tools.
 MAINS = {
     "kafka-acls": "AclCommand",
     "kafka-broker-api-versions": "BrokerApiVersionsCommand",
@@ -52,7 +52,7 @@ def java(*arguments, jars=HERE / "jars"):
 
 @functools.cache
 def jvm():
-    """Ends when this program does, which closes its input."""
+    """The JVM that runs the tools. It ends when this program does, which closes its input."""
     return subprocess.Popen(java(HERE / "RunTools.java"), stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8")
 
 
@@ -90,7 +90,7 @@ def same(found, wanted):
 
 
 def eventually(find, wanted, patience=30):
-    """For what other nodes hear of a little later."""
+    """Waits for a change that other nodes learn of a little later."""
     deadline = time.monotonic() + patience
     while True:
         try:

@@ -65,7 +65,7 @@ def make_history():
     kill(coordinator())
     if ON_WALRUS:  # Kafka's one node may take longer than a session to return
         assert revocations == [history.named(consumer.events(), "partitions_revoked") for consumer in consumers], "a member was stopped"
-    for partition in range(PARTITIONS if ON_WALRUS else 0):  # Kafka's one node is all of them
+    for partition in range(PARTITIONS if ON_WALRUS else 0):  # Kafka's one node is both coordinator and leader
         kill(leader(partition))
     kill(coordinator(), replace_consumer=True)
     producer.stop()

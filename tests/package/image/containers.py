@@ -44,7 +44,7 @@ def name_address(address, name):
 
 
 class Container:
-    """`ports`: the published one on 127.0.0.1, by that inside. `volumes`: a name, by the path inside."""
+    """`ports` maps a port inside to the published port on 127.0.0.1. `volumes` maps a path inside to a volume's name."""
 
     def __init__(self, hostname, environment, command=ENTRYPOINT, ports=(), volumes=(), read_only=False):
         prepare_network()

@@ -28,7 +28,7 @@ func same(what string, found, wanted any) {
 	}
 }
 
-// eventually is for what other nodes hear of a little later.
+// eventually waits for a change that other nodes learn of a little later.
 func eventually[T any](what string, find func() (T, error), wanted T) {
 	deadline := time.Now().Add(patience)
 	for {
