@@ -42,7 +42,7 @@ class Row(NamedTuple):
 class System(NamedTuple):
     label: str
     make: Callable[[str], Server]  # with its data in that folder
-    durable: str  # before the answer?
+    durable: str  # whether a record is durable before the answer
 
 
 ROWS = [
@@ -62,7 +62,7 @@ ROWS = [
 
 
 def systems(programs: Programs) -> tuple[list[System], list[str]]:
-    """Those that can be measured here, and the programs that are not installed."""
+    """The systems that can be measured here, and the programs that are not installed."""
     found = [System("walrusd", lambda folder: Walrus(folder, programs), "yes")]
     missing = []
     if shutil.which("redis-server"):

@@ -13,7 +13,7 @@ from apache_kafka import LIBRARIES, ApacheKafka, fetch_jars
 from bench_kafka import Client, WalrusForKafka
 from bench_servers import Trouble
 
-# They let a group have a heartbeat each second. Kafka does not sync, as by default.
+# These settings let a group have a heartbeat each second. Kafka does not sync, as by default.
 KAFKA_SETTINGS = """group.consumer.min.heartbeat.interval.ms=1000
 group.share.min.heartbeat.interval.ms=1000
 share.coordinator.state.topic.num.partitions=4

@@ -28,7 +28,7 @@ Figures = dict[str, float]
 
 
 def machine_seconds() -> tuple[float, float]:
-    """Of all cores: busy, and in all."""
+    """The busy seconds and the total seconds, summed over all cores."""
     ticks = [int(word) for word in pathlib.Path("/proc/stat").read_text(encoding="utf-8").split("\n")[0].split()[1:9]]
     return (sum(ticks) - ticks[3] - ticks[4]) / os.sysconf("SC_CLK_TCK"), sum(ticks) / os.sysconf("SC_CLK_TCK")
 
@@ -40,7 +40,7 @@ class Cluster:
         self.topics: set[str] = set()
 
     def create(self, topic: str, partitions: int) -> str:
-        """Unless it exists: idle partitions of earlier rounds would cost Kafka's followers time in each Fetch."""
+        """Reuses a topic that exists: idle partitions of earlier rounds would cost Kafka's followers time in each Fetch."""
         command = [*self.command, f"-topic={topic}", f"-create={partitions}"]
         if topic not in self.topics and subprocess.run(command, stdout=subprocess.DEVNULL, check=False).returncode != 0:
             raise Trouble(f"the topic {topic} was not created")

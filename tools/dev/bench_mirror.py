@@ -62,7 +62,7 @@ def copying(kafka: ApacheKafka, node: WalrusNode, jars: pathlib.Path | None) -> 
         return
     settings = pathlib.Path(kafka.folder, "mirror-maker.properties")
     settings.write_text(f"{SETTINGS}kafka.bootstrap.servers=127.0.0.1:{kafka.port}\nwalrus.bootstrap.servers=127.0.0.1:{node.kafka_port}\n")
-    heap = ["-Xms256M", "-Xmx2G"]  # of connect-mirror-maker.sh
+    heap = ["-Xms256M", "-Xmx2G"]  # the defaults of connect-mirror-maker.sh
     with subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "java", *heap, "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
                            "-cp", f"{jars}/*", "org.apache.kafka.connect.mirror.MirrorMaker", str(settings)]) as process:
         try:

@@ -82,7 +82,7 @@ def kafka_nodes(parent: str, jars: pathlib.Path, count: int,
 
 
 def configure_kafka_nodes(parent: str, jars: pathlib.Path, count: int, relay: Relay | None = None) -> list[ApacheKafka]:
-    """Each is a broker and a controller, and does not sync."""
+    """Each node is a broker and a controller, and does not sync."""
     ports = free_ports(4 * count)
     controllers, internal = ports[count:2 * count], ports[2 * count:3 * count]
     advertised = ports[3 * count:] if relay else internal
@@ -107,6 +107,6 @@ def processor_seconds(nodes: Sequence[Server | subprocess.Popen[str]]) -> float:
 
 
 def proc_sum(nodes: Sequence[Server], file: str, name: str) -> int:
-    """Of the line `name` in /proc/<pid>/<file>."""
+    """The value of the line `name` in /proc/<pid>/<file>, summed over the nodes."""
     return sum(int(pathlib.Path(f"/proc/{node.pid}/{file}").read_text(encoding="utf-8").split(f"\n{name}:")[1].split()[0])
                for node in nodes)

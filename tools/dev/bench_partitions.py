@@ -45,7 +45,7 @@ def ask_until_ok(node: WalrusNode, requests: list[str]) -> list[str]:
 
 
 def longest_wait(node: WalrusNode, stop: threading.Event) -> float:
-    """Of a writer that goes round three other topics."""
+    """The longest wait of a writer that goes round three other topics."""
     longest, number = 0.0, 0
     while not stop.wait(0.01):
         number += 1

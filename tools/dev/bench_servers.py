@@ -22,7 +22,7 @@ Result = dict[str, Any]  # a line of JSON from walrus-bench
 
 
 class Trouble(Exception):
-    """Said to the user; the run goes on with the next measurement or ends."""
+    """An error that is shown to the user; the run goes on with the next measurement or ends."""
 
 
 def free_ports(count: int) -> list[int]:
@@ -55,7 +55,7 @@ class Server:
     """A process that listens on self.port. Subclasses say how it is started."""
 
     kind = "walrus"  # for walrus-bench --peer
-    keep = False  # the data, after stop(): whoever gave the folder removes it
+    keep = False  # whether the data stays after stop(); then whoever gave the folder removes it
     patience = PATIENCE
 
     def __init__(self, parent: str) -> None:

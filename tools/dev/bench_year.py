@@ -34,7 +34,7 @@ class Sample(NamedTuple):
     snapshot_mb: float
 
 
-# The last quarter may exceed the one before it by a tenth, and by this much: an allocator's whim, or a file of the WAL.
+# The last quarter may exceed the one before it by a tenth, and by this much: the allocator's variation, or a file of the WAL.
 SLACK = Sample(memory_mb=4, files=20, disk_mb=70, descriptors=10, budget_mb=0.1, snapshot_mb=0.1)
 
 

@@ -71,7 +71,7 @@ class Check:
         return hashlib.sha256(pathlib.Path(file).read_bytes()).hexdigest()
 
     def input_hash(self, source: str) -> str:
-        """Of everything on which it depends whether the source compiles."""
+        """A hash of everything that decides whether the source compiles."""
         files = [f"{file} {self.content_hash(file)}" for file in sorted(self.files(source))]
         return hashlib.sha256("\n".join([COMPILER, *self.project.flags, *files]).encode()).hexdigest()
 
@@ -83,7 +83,7 @@ class Check:
         """The pool begins its jobs in order, so that of `base` is done or running."""
         def job() -> str:
             if base.errors and base.errors.result():
-                return "\n"  # it is told once
+                return "\n"  # the error is reported only once
             done = subprocess.run([COMPILER, *self.project.flags, "-Werror", *base.flags, *arguments], text=True,
                                   capture_output=True, check=False)
             return "" if done.returncode == 0 else done.stderr or f"{COMPILER} ended with {done.returncode}: {arguments[-1]}\n"

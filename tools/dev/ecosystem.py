@@ -144,7 +144,7 @@ CLIENTS = {
     "mirror-maker": Client("mirror", "python3 move.py", alone=True, beside_kafka=True),
 }
 
-# Those whose programs can log in.
+# The clients whose programs can log in.
 WITH_LOGIN = ("java", "java-3", "kafkajs", "confluent-kafka", "aiokafka")
 
 

@@ -108,7 +108,7 @@ class WalrusCluster:
             raise Trouble(f"walrus-cli {' '.join(command)}: {done.stderr}")
 
     def wait_until_complete(self) -> None:
-        """Until all three nodes vote and have all their replicas."""
+        """Waits until all three nodes vote and have all their replicas."""
         def is_complete(server: Walrus) -> bool:
             metrics = json.loads(ask(server.port, "METRICS")[3:])
             return bool(metrics["voters"] == 3 and metrics["partitions_short_of_copies"] == 0)

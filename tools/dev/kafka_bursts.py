@@ -25,7 +25,7 @@ def text(value: str) -> bytes:
 
 
 def short_text(value: str) -> bytes:
-    """Of flexible versions, below 127 bytes."""
+    """A compact string of the flexible versions, shorter than 127 bytes."""
     return bytes([len(value) + 1]) + value.encode()
 
 
@@ -89,7 +89,7 @@ def exchange(port: int, requests: Sequence[Request]) -> list[bytes]:
 
 
 def send_all(ports: Sequence[int], requests: Iterable[Request]) -> list[bytes]:
-    """Each goes from node to node until one executes it. The responses come in any order."""
+    """Each request goes from node to node until one executes it. The responses come in any order."""
     left, done = list(requests), list[bytes]()
     deadline, turn = time.monotonic() + 120, 0
     while left:

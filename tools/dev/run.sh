@@ -135,7 +135,7 @@ dev_run() {
   wait_until_formed
   describe
   if [ -t 0 ] && [ -t 1 ]; then
-    trap '' INT  # the shell's
+    trap '' INT  # Ctrl-C is for the shell
     (trap - INT && exec "$WALRUS_CLI" --addr "127.0.0.1:$(client_port 1)") || true
   else
     stay

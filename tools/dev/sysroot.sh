@@ -2,7 +2,7 @@
 # The libraries of tools/dependencies.txt for another architecture, from this machine's apt sources. They are unpacked
 # into the build directory: installing them would replace some of the machine's own.
 
-# Those of the alternatives that this machine has, as arguments of apt-get.
+# The libraries, among the alternatives, that this machine has installed, as arguments of apt-get.
 installed_libraries() {
   local codename
   codename=$(. /etc/os-release && echo "$VERSION_CODENAME")
