@@ -32,9 +32,9 @@ class Ports {
 
 struct ClientOptions {
   std::uint64_t seed = 0;
-  std::uint32_t depth = 8;                    ///< most requests in flight; each round sends 1 to this many
-  std::uint32_t per_second = 0;               ///< requests; 0: as fast as answers come
-  std::chrono::milliseconds patience{8'000};  ///< for an answer; then the outcome is unknown, and it disconnects
+  std::uint32_t depth = 8;                   ///< most requests in flight; each round sends 1 to this many
+  std::uint32_t per_second = 0;              ///< requests; 0: as fast as answers come
+  std::chrono::milliseconds timeout{8'000};  ///< for an answer; then the outcome is unknown, and it disconnects
 };
 
 /// Starts on construction. log() after join().

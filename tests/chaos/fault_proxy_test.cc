@@ -64,10 +64,10 @@ class Proxied : public ::testing::Test {
     ASSERT_EQ(::send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL), static_cast<ssize_t>(bytes.size()));
   }
   /// Up to `size` bytes, as far as they come within `timeout`.
-  static std::string hear(int socket, std::size_t size, std::chrono::milliseconds patience = 20s) {
+  static std::string hear(int socket, std::size_t size, std::chrono::milliseconds timeout = 20s) {
     std::string heard;
     pollfd poll_for{.fd = socket, .events = POLLIN, .revents = 0};
-    while (heard.size() < size && ::poll(&poll_for, 1, static_cast<int>(patience.count())) > 0) {
+    while (heard.size() < size && ::poll(&poll_for, 1, static_cast<int>(timeout.count())) > 0) {
       char bytes[1024];
       const ssize_t count = ::recv(socket, bytes, std::min(sizeof bytes, size - heard.size()), 0);
       if (count <= 0) return heard + "<end>";

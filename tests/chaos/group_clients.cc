@@ -167,9 +167,9 @@ void GroupClients::found(std::string what) {
   if (violations_.size() < kMaxViolations) violations_.push_back(topic_ + ": " + std::move(what));
 }
 
-bool GroupClients::finish(std::uint64_t records, std::chrono::seconds patience) {
+bool GroupClients::finish(std::uint64_t records, std::chrono::seconds timeout) {
   finishing_ = true;
-  const auto until = Clock::now() + patience;
+  const auto until = Clock::now() + timeout;
   const auto all_done = [&] {
     const std::lock_guard guard(mutex_);
     return done_.size() >= records && committed_ >= records;

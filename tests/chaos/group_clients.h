@@ -28,7 +28,7 @@ class GroupClients {
 
   const std::string& topic() const { return topic_; }
   /// The clients go on until `records` records are done and committed; false if that does not happen in time.
-  bool finish(std::uint64_t records, std::chrono::seconds patience);
+  bool finish(std::uint64_t records, std::chrono::seconds timeout);
   // After finish().
   std::vector<std::string> check(const std::vector<RecordId>& log) const;
   std::uint64_t committed() const { return committed_; }

@@ -161,10 +161,10 @@ bool KafkaClients::all_read() {
   return unread_.empty();
 }
 
-bool KafkaClients::finish(std::chrono::seconds patience) {
+bool KafkaClients::finish(std::chrono::seconds timeout) {
   producing_ = false;
   producers_.clear();  // waits for them
-  const bool done = test::eventually([this] { return all_read(); }, patience);
+  const bool done = test::eventually([this] { return all_read(); }, timeout);
   consuming_ = false;
   consumers_.clear();
   return done;

@@ -31,7 +31,7 @@ class KafkaClients {
   ~KafkaClients();
 
   /// The producers end, and the group reads the rest; false when it does not get it all in time.
-  bool finish(std::chrono::seconds patience);
+  bool finish(std::chrono::seconds timeout);
   /// After finish().
   std::vector<std::string> violations();
   std::uint64_t acknowledged() const { return acknowledged_count_; }

@@ -38,7 +38,7 @@ class Route {
   /// Sends all, then waits for all the replies; `reply` is called with each that came, in order.
   void exchange(const std::string& frames, std::size_t requests, const std::function<void(const std::string&)>& reply) {
     try {
-      if (!connection_) connection_.emplace(pick(), options_.patience);
+      if (!connection_) connection_.emplace(pick(), options_.timeout);
       connection_->send_bytes(frames);
       for (std::size_t i = 0; i < requests; ++i) {
         const auto text = connection_->receive_unless_closed();

@@ -88,11 +88,11 @@ void Connection::send_bytes(std::string_view bytes) {
   }
 }
 
-std::size_t Connection::send_what_fits(std::string_view bytes, std::chrono::steady_clock::duration patience) {
+std::size_t Connection::send_what_fits(std::string_view bytes, std::chrono::steady_clock::duration timeout) {
   std::size_t total = 0;
   while (total < bytes.size()) {
     pollfd poll_for{.fd = socket_, .events = POLLOUT, .revents = 0};
-    const auto wait = std::chrono::ceil<std::chrono::milliseconds>(patience);
+    const auto wait = std::chrono::ceil<std::chrono::milliseconds>(timeout);
     if (::poll(&poll_for, 1, static_cast<int>(wait.count())) <= 0) break;
     const ssize_t sent = ::send(socket_, bytes.data() + total, bytes.size() - total, MSG_NOSIGNAL | MSG_DONTWAIT);
     if (sent <= 0) break;

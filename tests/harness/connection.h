@@ -25,7 +25,7 @@ class Connection {
 
   void send_bytes(std::string_view bytes);
   /// Sends until all is sent, or nothing could be sent for the given time. Returns the number of bytes sent.
-  std::size_t send_what_fits(std::string_view bytes, std::chrono::steady_clock::duration patience);
+  std::size_t send_what_fits(std::string_view bytes, std::chrono::steady_clock::duration timeout);
   void send(std::string_view text) { send_bytes(frame(text)); }
 
   /// The text of the next reply.

@@ -122,8 +122,8 @@ TEST(Shrink, StopsWhenItsRunsAreUsedUp) {
   EXPECT_EQ(needed.size(), draw_faults(7, 3, 60s).size());
 }
 
-/// Sends one PUT to a node. Returns the reply, or nothing if none comes within `patience` of virtual time.
-std::optional<std::string> put(SimCluster& cluster, NodeId node, io::Duration patience) {
+/// Sends one PUT to a node. Returns the reply, or nothing if none comes within `timeout` of virtual time.
+std::optional<std::string> put(SimCluster& cluster, NodeId node, io::Duration timeout) {
   struct Put : text::ReplySink {
     void on_reply(std::uint64_t, const text::Reply& answer) override {
       text = answer.kind == text::Reply::Kind::kOk ? "OK" : std::string(answer.payload);
@@ -134,7 +134,7 @@ std::optional<std::string> put(SimCluster& cluster, NodeId node, io::Duration pa
   auto sink = std::make_shared<Put>();
   cluster.node(node)->requests().submit({.verb = protocol::Verb::kPut, .topic = "topic-0", .payload = "x"}, sink, 0);
   cluster.node(node)->requests().flush();
-  cluster.world().run_until([&] { return sink->text.has_value(); }, patience);
+  cluster.world().run_until([&] { return sink->text.has_value(); }, timeout);
   return sink->text;
 }
 

@@ -32,7 +32,7 @@ class Consumers::Member : public std::enable_shared_from_this<Member> {
  public:
   explicit Member(Consumers& consumers) : all_(consumers) {}
 
-  bool awaits_response() const { return patience_.armed(); }
+  bool awaits_response() const { return timeout_.armed(); }
 
   void next() {
     if (!all_.running_) return;
@@ -61,7 +61,7 @@ class Consumers::Member : public std::enable_shared_from_this<Member> {
       member_->loop().post([member = member_, request = request_, take = std::move(take)]() mutable {
         if (request != member->request_) return;
         ++member->request_;
-        member->patience_.cancel();
+        member->timeout_.cancel();
         take();
       });
     }
@@ -75,14 +75,14 @@ class Consumers::Member : public std::enable_shared_from_this<Member> {
   io::Random& random() { return all_.cluster_.world().random(); }
 
   std::shared_ptr<Connection> connect() {
-    patience_ =
+    timeout_ =
         loop().after(kMemberTimeout, [self = shared_from_this(), request = ++request_] { self->give_up(request); });
     return std::make_shared<Connection>(shared_from_this(), request_);
   }
   void give_up(std::uint64_t request) {
     if (request != request_) return;
     ++request_;
-    patience_.cancel();
+    timeout_.cancel();
     pause();
   }
   void pause(io::Duration time = kMemberPause) {
@@ -307,7 +307,7 @@ class Consumers::Member : public std::enable_shared_from_this<Member> {
   std::map<std::string, std::uint64_t> positions_;  // of the topics that are assigned to it
   bool positions_known_ = false;
   std::uint64_t request_ = 0;
-  io::Timer patience_;
+  io::Timer timeout_;
   io::Timer pause_;
 };
 

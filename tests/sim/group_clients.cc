@@ -58,7 +58,7 @@ class GroupClients::Client : public std::enable_shared_from_this<Client> {
  public:
   Client(GroupClients& clients, bool worker) : clients_(clients), worker_(worker) {}
 
-  bool awaits_response() const { return patience_.armed(); }
+  bool awaits_response() const { return timeout_.armed(); }
 
   void next() {
     if (!clients_.running_) return;
@@ -105,7 +105,7 @@ class GroupClients::Client : public std::enable_shared_from_this<Client> {
     verb_ = request.verb;
     const std::uint64_t number = ++request_;
     if (verb_ == Verb::kLease) known_done_ = clients_.done_.size();
-    patience_ = loop().after(clients_.patience_, [self = shared_from_this(), number] { self->give_up(number); });
+    timeout_ = loop().after(clients_.timeout_, [self = shared_from_this(), number] { self->give_up(number); });
     SimNode* node = clients_.cluster_.node(up[random().below(up.size())]);
     node->requests().submit(request, std::make_shared<Sink>(shared_from_this(), number), number);
     node->requests().flush();
@@ -114,14 +114,14 @@ class GroupClients::Client : public std::enable_shared_from_this<Client> {
   void give_up(std::uint64_t request) {
     if (request != request_) return;
     ++request_;
-    patience_.cancel();
+    timeout_.cancel();
     pause();
   }
 
   void on_answer(std::uint64_t request, bool ok, const std::string& payload) {
     if (request != request_) return;
     ++request_;
-    patience_.cancel();
+    timeout_.cancel();
     if (!ok) return pause();
     switch (verb_) {
       case Verb::kRead:
@@ -205,12 +205,12 @@ class GroupClients::Client : public std::enable_shared_from_this<Client> {
   std::vector<std::uint64_t> working_;
   std::vector<std::uint64_t> to_ack_;
   std::uint64_t known_done_ = 0;  // the size of done_ when the lease was requested
-  io::Timer patience_;
+  io::Timer timeout_;
   io::Timer pause_;
 };
 
-GroupClients::GroupClients(SimCluster& cluster, std::string topic, io::Duration patience)
-    : cluster_(cluster), topic_(std::move(topic)), patience_(patience) {}
+GroupClients::GroupClients(SimCluster& cluster, std::string topic, io::Duration timeout)
+    : cluster_(cluster), topic_(std::move(topic)), timeout_(timeout) {}
 
 GroupClients::~GroupClients() { running_ = false; }
 
@@ -227,7 +227,7 @@ bool GroupClients::finish(std::uint64_t records) {
       [&] { return !violation_.empty() || (done_.size() >= records && committed_ >= records); }, 120s);
   running_ = false;
   cluster_.world().run_until([this] { return std::ranges::none_of(clients_, &Client::awaits_response); },
-                             patience_ + 1s);
+                             timeout_ + 1s);
   return all_done;
 }
 

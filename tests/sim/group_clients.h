@@ -23,9 +23,9 @@ namespace walrus::sim {
 
 class GroupClients {
  public:
-  /// A client that hears nothing for `patience` gives up on its request. The default is longer than any bound of the
+  /// A client that hears nothing for `timeout` gives up on its request. The default is longer than any bound of the
   /// product.
-  GroupClients(SimCluster& cluster, std::string topic, io::Duration patience = std::chrono::seconds(15));
+  GroupClients(SimCluster& cluster, std::string topic, io::Duration timeout = std::chrono::seconds(15));
   ~GroupClients();
 
   void start();
@@ -50,7 +50,7 @@ class GroupClients {
 
   SimCluster& cluster_;
   const std::string topic_;
-  const io::Duration patience_;
+  const io::Duration timeout_;
   std::vector<std::shared_ptr<Client>> clients_;
   bool running_ = false;
   bool slow_ = false;

@@ -18,7 +18,7 @@ constexpr auto kWritableWithin = 10s;  // L1, once a quorum is up
 
 Story::Story(std::uint64_t seed, std::size_t nodes, std::uint32_t replicas)
     : cluster_({.seed = seed, .nodes = nodes, .replication_factor = replicas}),
-      workload_(cluster_, {.producers = 3, .readers = 2, .topics = 1, .patience = 1s}),
+      workload_(cluster_, {.producers = 3, .readers = 2, .topics = 1, .timeout = 1s}),
       groups_(cluster_, kTopic, 1s),
       invariants_(cluster_) {
   cluster_.network().set_observer([this](const io::SimSent& sent) { invariants_.on_sent(sent); });

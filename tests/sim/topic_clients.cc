@@ -49,8 +49,8 @@ class TopicClients::Client : public std::enable_shared_from_this<Client> {
     if (up.empty()) return pause();
     SimNode* node = workload_.cluster_.node(up[workload_.cluster_.world().random().below(up.size())]);
     const std::uint64_t request = ++request_;
-    patience_ =
-        loop().after(workload_.options_.patience, [self = shared_from_this(), request] { self->give_up(request); });
+    timeout_ =
+        loop().after(workload_.options_.timeout, [self = shared_from_this(), request] { self->give_up(request); });
     send(*node, std::make_shared<Sink>(shared_from_this(), request), request);
   }
 
@@ -101,7 +101,7 @@ class TopicClients::Client : public std::enable_shared_from_this<Client> {
     // On the client's own loop: the node may be in the middle of something.
     loop().post([self = shared_from_this(), request, kind, payload = std::move(payload)] {
       if (request != self->request_) return;
-      self->patience_.cancel();
+      self->timeout_.cancel();
       ++self->request_;
       self->take(kind, payload);
       self->pause();
@@ -111,7 +111,7 @@ class TopicClients::Client : public std::enable_shared_from_this<Client> {
   void give_up(std::uint64_t request) {
     if (request != request_) return;
     ++request_;
-    patience_.cancel();
+    timeout_.cancel();
     on_silence();
     pause();
   }
@@ -156,7 +156,7 @@ class TopicClients::Client : public std::enable_shared_from_this<Client> {
   std::uint64_t number_ = 0;
   std::uint64_t request_ = 0;
   std::string payload_;
-  io::Timer patience_;
+  io::Timer timeout_;
   io::Timer pause_;
 };
 
@@ -344,7 +344,7 @@ void TopicClients::begin_nothing_new() {
 
 void TopicClients::stop() {
   begin_nothing_new();
-  const io::TimePoint quiet = stopped_ + std::max<io::Duration>(options_.patience, 15s) + 1s;
+  const io::TimePoint quiet = stopped_ + std::max<io::Duration>(options_.timeout, 15s) + 1s;
   if (quiet > cluster_.world().now()) cluster_.world().run_for(quiet - cluster_.world().now());
   for (const auto& client : clients_) client->end();
 }

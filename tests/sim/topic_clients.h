@@ -23,7 +23,7 @@ struct TopicClientsOptions {
   std::size_t topics = 3;
   /// A client gives up on a request that has no answer within this time. The default is longer than any bound of the
   /// product, because the run also checks that nothing hangs.
-  io::Duration patience = std::chrono::seconds(15);
+  io::Duration timeout = std::chrono::seconds(15);
   std::string name = "topic";  ///< the prefix of the topics' names, before their numbers
   std::size_t padding = 0;     ///< bytes after each record's text
 };

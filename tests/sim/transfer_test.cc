@@ -109,7 +109,7 @@ TEST_P(Transfer, AReplicaFromABackupDoesNotLeadFromItsOldEnd) {
 }
 
 TEST_P(Transfer, KeepsAllInvariantsWhenNodesFailInTheMiddle) {
-  TopicClients workload(cluster_, {.topics = 6, .patience = 1s});
+  TopicClients workload(cluster_, {.topics = 6, .timeout = 1s});
   Invariants invariants(cluster_);
   cluster_.network().set_observer([&](const io::SimSent& sent) { invariants.on_sent(sent); });
   invariants.watch(workload);

@@ -62,7 +62,7 @@ io::Flow<std::shared_ptr<KafkaClient::Connection>> KafkaClient::connect(NodeId n
   if (connection && !connection->given_up && !connection->node_loop.stopped()) co_return connection;
   connection = std::make_shared<Connection>(*cluster_.node(node), loop());
   const KafkaRequest api_versions{
-      .key = 18, .on_response = [](kafka::Reader) { return KafkaError::kNone; }, .patience = 200ms};
+      .key = 18, .on_response = [](kafka::Reader) { return KafkaError::kNone; }, .timeout = 200ms};
   if (co_await deliver({connection, api_versions}) != KafkaError::kNone) co_return nullptr;
   co_return connection;
 }
@@ -76,9 +76,9 @@ io::Flow<std::shared_ptr<KafkaClient::Connection>> KafkaClient::connect_anywhere
 
 io::Flow<KafkaError> KafkaClient::deliver(Delayed delayed) {
   const KafkaRequest& request = delayed.request;
-  io::Timer patience;
+  io::Timer timeout;
   const auto body = co_await io::completion<std::optional<std::string>>([&](auto done) {
-    patience = loop().after(request.patience, [done] { done(std::nullopt); });
+    timeout = loop().after(request.timeout, [done] { done(std::nullopt); });
     delayed.connection->send(request, done);
   });
   if (body) co_return request.on_response({*body, request.version, is_flexible(request.key, request.version)});

@@ -24,7 +24,7 @@ struct KafkaRequest {
   std::string body;
   std::function<KafkaError(kafka::Reader)> on_response;
   std::string group = {};  ///< the request goes to this group's coordinator
-  io::Duration patience = std::chrono::milliseconds(1500);
+  io::Duration timeout = std::chrono::milliseconds(1500);
 };
 
 /// `on_response` gets each response to the request, and returns the response's error.

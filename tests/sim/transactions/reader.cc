@@ -60,7 +60,7 @@ io::Flow<std::size_t> CommittedReader::fetch(std::int32_t max_bytes, std::int32_
     on_fetched(partition);
     return partition.error;
   });
-  request.patience += std::chrono::milliseconds(wait_ms);
+  request.timeout += std::chrono::milliseconds(wait_ms);
   co_await expect_success(request);
   co_return ranges;
 }
@@ -150,9 +150,9 @@ io::Flow<std::optional<std::int64_t>> CommittedReader::stable_offset(std::string
 
 io::Flow<std::optional<CommittedReader::TextReply>> CommittedReader::ask(std::string text) {
   io::Loop& loop = cluster_.world().environment();
-  io::Timer patience;
+  io::Timer timeout;
   const auto payload = co_await io::completion<std::optional<std::string>>([&](auto done) {
-    patience = loop.after(1s, [done] { done(std::nullopt); });
+    timeout = loop.after(1s, [done] { done(std::nullopt); });
     const std::vector<NodeId> up = cluster_.up();
     if (up.empty()) return;
     const auto sink = std::make_shared<TextSink>();

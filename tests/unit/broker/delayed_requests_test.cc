@@ -18,7 +18,7 @@ struct TestRequest {
 
 class DelayedRequestsTest : public testing::Test {
  protected:
-  void add(int number, io::Duration patience) { delayed_.add({number, loop_.now() + patience}); }
+  void add(int number, io::Duration timeout) { delayed_.add({number, loop_.now() + timeout}); }
   static std::vector<int> numbers(const std::vector<TestRequest>& requests) {
     std::vector<int> all;
     all.reserve(requests.size());

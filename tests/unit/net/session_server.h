@@ -112,13 +112,12 @@ class SessionServer {
 
   /// `before`: called on the loop's thread, so nothing that it sends is read before the stop begins.
   void stop_group(
-      std::chrono::milliseconds patience = std::chrono::milliseconds(100),
-      const std::function<void()>& before = [] {}) {
+      std::chrono::milliseconds timeout = std::chrono::milliseconds(100), const std::function<void()>& before = [] {}) {
     if (std::exchange(stopped_, true)) return;
     std::promise<void> done;
     loop_.run([&] {
       before();
-      group_->stop(patience, [&] { done.set_value(); });
+      group_->stop(timeout, [&] { done.set_value(); });
     });
     done.get_future().wait();
   }

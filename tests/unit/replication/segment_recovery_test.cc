@@ -152,7 +152,7 @@ TEST_F(SegmentRecoveryTest, OneAnswerOfThreeIsNotEnough) {
   EXPECT_TRUE(results_[0]);
 }
 
-TEST_F(SegmentRecoveryTest, AnAttemptWithoutEnoughAnswersEndsAfterItsPatience) {
+TEST_F(SegmentRecoveryTest, AnAttemptWithoutEnoughAnswersEndsAfterItsTimeout) {
   network_.cut(NodeId(1));
   network_.cut(NodeId(3));
   hold(2, 8);
