@@ -75,9 +75,8 @@ TEST(Scram, RefusesWhatItDoesNotUnderstand) {
     EXPECT_FALSE(ScramServer::begin(ScramHash::kSha256, message)) << message;
   }
   ScramClient client(ScramHash::kSha256, "alice", "password", "nonce");
-  for (const char* message : {"", "r=nonce,s=AAAA,i=1", "r=other,s=AAAA,i=4096", "r=nonceX,s=A,i=4096",
-                              "r=nonceX,s=AAAA,i=0", "r=nonceX,s=AAAA,i=1000000", "r=nonceX,s=AAAA,i=4096x"}) {
-    if (std::string_view(message) == "r=nonce,s=AAAA,i=1") continue;  // weak, and what the server has
+  for (const char* message : {"", "r=other,s=AAAA,i=4096", "r=nonceX,s=A,i=4096", "r=nonceX,s=AAAA,i=0",
+                              "r=nonceX,s=AAAA,i=1000000", "r=nonceX,s=AAAA,i=4096x"}) {
     EXPECT_FALSE(client.reply(message)) << message;
   }
   EXPECT_FALSE(client.check("v="));
