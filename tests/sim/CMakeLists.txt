@@ -26,8 +26,8 @@ if(NOT WALRUS_SANITIZE)
   target_link_libraries(walrus-sim PRIVATE PkgConfig::JEMALLOC)
 endif()
 
-# The same with the bugs of base/planted_bug.h in it. Its own build of what may have one stands before the libraries that
-# hold the same without, from which then nothing of that is taken: so it must not be joined with what is.
+# walrus-sim with the bugs of base/planted_bug.h. It compiles the sources that can have a bug once more, and the linker takes
+# these objects in place of the libraries'. So in a library, such a source shares no unity file with a source that is not listed.
 set_source_files_properties(sim_cluster.cc sim_node.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 file(GLOB planted_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/replication/*.cc)
 file(GLOB planted_cleaner CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/cleaner/*.cc)
