@@ -41,8 +41,7 @@ io::Flow<Result<T>> ask_leader(const QueueContext& context, std::string_view nam
     Result<T> result = co_await ask(*partition);
     if (is_first) deadline = std::max(deadline, context.loop.now() + kMinRetryTime);
     if (result || !may_retry(retry, result.error().code) || context.loop.now() >= deadline) co_return result;
-    co_await io::delay(context.loop, pauses.next());
-    if (context.partition_reader.is_stopping()) co_return fail(ErrorCode::kShuttingDown);
+    WALRUS_CO_TRY(co_await context.partition_reader.retry_pauses().pause(pauses.next()));
   }
 }
 

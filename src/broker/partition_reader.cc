@@ -177,6 +177,7 @@ void PartitionReader::drop_abandoned() {
 
 void PartitionReader::stop_waiting() {
   stopped_ = true;
+  retry_pauses_.stop();
   const auto waiting = reads_;  // a copy, since reads that complete are erased
   for (const auto& [number, read] : waiting) {
     read->wait_until = loop_.now();

@@ -23,6 +23,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/transaction.h"
+#include "broker/retry_pauses.h"
 #include "broker/shard_directory.h"
 #include "io/flow.h"
 #include "io/loop.h"
@@ -75,9 +76,10 @@ class PartitionReader {
   /// `done` never runs before the call returns. The read is cancelled, without `done`, when `reader` expires.
   /// kOverloaded for all partitions when too many partition reads are in flight.
   void read(std::vector<PartitionRead> requests, const Bounds& bounds, std::weak_ptr<const void> reader, Done done);
-  /// Completes every read with the data that it has. Later reads do not wait.
+  /// Completes every read with the data that it has. Later reads do not wait, and no request is retried.
   void stop_waiting();
   bool is_stopping() const { return stopped_; }
+  RetryPauses& retry_pauses() { return retry_pauses_; }
   const ShardDirectory& brokers() const { return directory_; }
 
   // Searches (offset_search.h), as steps of a flow on this reader's loop.
@@ -120,6 +122,7 @@ class PartitionReader {
   std::size_t partitions_in_flight_ = 0;
   bool stopped_ = false;
   io::Timer drop_abandoned_;
+  RetryPauses retry_pauses_{loop_};
 };
 
 /// The batches in Kafka's wire format, as pieces to send in order. Each gets its leader epoch,
