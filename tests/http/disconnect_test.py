@@ -1,12 +1,14 @@
 """A client that disconnects in the middle of a change leaves it whole and audited, or not made at all."""
 
+import contextlib
 import json
+import signal
 import socket
 import struct
 import time
 
 from api_case import ApiCase
-from kafka.protocol.admin import CreateTopicsRequest
+from kafka.protocol.admin import CreateTopicsRequest, DeleteTopicsRequest
 from nodes import until
 
 ATTEMPTS = 40
@@ -15,6 +17,35 @@ ATTEMPTS = 40
 def reset(connection):
     connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
     connection.close()
+
+
+def text_frame(text):
+    return struct.pack("<I", len(text)) + text.encode()
+
+
+def kafka_frame(request):
+    frame = struct.pack(">hhih", request.API_KEY, request.API_VERSION, 1, -1) + request.encode()
+    return struct.pack(">i", len(frame)) + frame
+
+
+def create_topics(names):
+    return kafka_frame(CreateTopicsRequest[2]([(name, 3, 1, [], []) for name in names], 30_000, False))
+
+
+def exchange(port, frame):
+    """Gives the response without its length."""
+    with socket.create_connection(("127.0.0.1", port), 120) as connection:
+        connection.sendall(frame)
+        return connection.recv(4, socket.MSG_WAITALL) and connection.recv(1024)
+
+
+@contextlib.contextmanager
+def frozen(node):
+    node.process.send_signal(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        node.process.send_signal(signal.SIGCONT)
 
 
 class Disconnect(ApiCase):
@@ -53,18 +84,11 @@ class Disconnect(ApiCase):
         return f"{request} HTTP/1.1\r\nHost: 127.0.0.1:{self.api.node.admin_port}\r\nContent-Length: 0\r\n\r\n".encode()
 
     def test_a_topic_over_the_text_protocol(self):
-        def request_for(name):
-            text = f"REGISTER {name} partitions=3".encode()
-            return struct.pack("<I", len(text)) + text
-        self.disconnect_at_each_moment(self.api.node.port, request_for)
+        self.disconnect_at_each_moment(self.api.node.port, lambda name: text_frame(f"REGISTER {name} partitions=3"))
         self.check_topics()
 
     def test_a_topic_over_kafkas_protocol(self):
-        def request_for(name):
-            request = CreateTopicsRequest[2]([(name, 3, 1, [], [])], 30_000, False)
-            frame = struct.pack(">hhih", request.API_KEY, request.API_VERSION, 1, -1) + request.encode()
-            return struct.pack(">i", len(frame)) + frame
-        self.disconnect_at_each_moment(self.api.node.kafka_port, request_for)
+        self.disconnect_at_each_moment(self.api.node.kafka_port, lambda name: create_topics([name]))
         self.check_topics()
 
     def test_a_topic_over_http(self):
@@ -77,3 +101,18 @@ class Disconnect(ApiCase):
         self.api("POST /topics/t/groups/last/seek", to="latest")
         self.check_audited(until(lambda: "last" in (names := [row["name"] for row in self.api("GET /groups")["groups"]]) and names,
                                  "the list of groups is current"))
+
+    def test_an_acl_for_the_host_applies_to_a_client_that_resets_at_once(self):
+        node = self.api.node
+        self.api("PUT /topics/kept")
+        self.assertEqual(exchange(node.port, text_frame("GRANT ANONYMOUS deny=1 host=127.0.0.1 delete topics=kept"))[:2], b"OK")
+        requests = ((node.port, text_frame("DELETE kept")), (node.admin_port, self.http("DELETE /v1/topics/kept")),
+                    (node.kafka_port, kafka_frame(DeleteTopicsRequest[1](["kept"], 30_000))))
+        with frozen(node):  # so the resets come before the node accepts the connections
+            for port, request in requests:
+                connection = socket.create_connection(("127.0.0.1", port), 120)
+                connection.sendall(request)
+                reset(connection)
+        for number in range(3):  # each change takes a round of Raft, as the deletions would
+            self.api(f"PUT /topics/later{number}")
+        self.assertIn("kept", [topic["name"] for topic in self.api("GET /topics")["topics"]])

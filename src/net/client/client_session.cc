@@ -135,7 +135,7 @@ bool ClientSession::receive() {
     phase_ = Phase::kEnding;
     return false;
   }
-  if (error) {
+  if (error || address_.empty()) {  // without its address, a client would get past the ACLs for its host
     on_read_error(error);
     return false;
   }

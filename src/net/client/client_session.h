@@ -113,7 +113,7 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   ReadThrottle& throttle() { return throttle_; }
   /// For an exempt connection (see ReadThrottle) that is not pausing. True if a pause begins before the next request.
   bool enforce_quota(io::Duration at_most);
-  std::string client_address() const { return socket_.other_address(); }
+  const std::string& client_address() const { return address_; }
   /// From now on the client has reply_timeout() to read some of its responses.
   void restart_reply_clock();
   ResponseReservation& response_reservation() { return response_reservation_; }
@@ -171,6 +171,7 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   const std::uint64_t id_;
   const TlsPort* const tls_;
   Socket socket_;
+  const std::string address_ = socket_.other_address();  // empty if the client had reset the connection by then
   std::unique_ptr<ClientProtocol> protocol_;
   InputBuffer input_;
   ResponseQueue responses_;
