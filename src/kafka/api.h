@@ -106,6 +106,8 @@ struct Context {
   /// In all share sessions of the shard.
   std::shared_ptr<std::size_t> share_session_partitions = std::make_shared<std::size_t>(0);
   std::shared_ptr<ShareSessionIndex> share_sessions = std::make_shared<ShareSessionIndex>();
+  /// Requests of the shard that go on when their client disconnects (handlers/items.h).
+  std::shared_ptr<std::size_t> changes_in_flight = std::make_shared<std::size_t>(0);
   const io::ShardDirectory<const Context>* shards = nullptr;  ///< of the node; may be null
   /// The requests in flight, other than Produce, Fetch and those below. Never null.
   std::unique_ptr<io::FlowSet> flows = std::make_unique<io::FlowSet>();

@@ -8,7 +8,7 @@ import struct
 import time
 
 from api_case import ApiCase
-from kafka.protocol.admin import CreateTopicsRequest, DeleteTopicsRequest
+from kafka.protocol.admin import ApiVersionRequest, CreateTopicsRequest, DeleteTopicsRequest
 from nodes import until
 
 ATTEMPTS = 40
@@ -90,6 +90,16 @@ class Disconnect(ApiCase):
     def test_a_topic_over_kafkas_protocol(self):
         self.disconnect_at_each_moment(self.api.node.kafka_port, lambda name: create_topics([name]))
         self.check_topics()
+
+    def test_many_topics_in_one_request_of_kafka(self):
+        names = [f"many{number:03}" for number in range(300)]
+        connection = socket.create_connection(("127.0.0.1", self.api.node.kafka_port), 120)
+        connection.sendall(kafka_frame(ApiVersionRequest[0]()))
+        self.assertTrue(connection.recv(1))
+        with frozen(self.api.node):
+            connection.sendall(create_topics(names))
+            reset(connection)
+        until(lambda: self.audited().count("create topic many") == len(names), "all topics are created and audited")
 
     def test_a_topic_over_http(self):
         self.disconnect_at_each_moment(self.api.node.admin_port, lambda name: self.http(f"PUT /v1/topics/{name}?partitions=3"))

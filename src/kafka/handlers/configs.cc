@@ -216,7 +216,7 @@ io::Flow<> alter(const Context& context, const Caller& caller, const Request& re
     return alter_one(context, caller, checked_change_of(request.resources[i]), request.only_validate,
                      response.resources[i]);
   };
-  if (co_await for_each_item(context, caller, request.resources.size(), Concurrency::kChanges, one)) {
+  if (co_await for_each_change(context, caller, request.resources.size(), Concurrency::kChanges, one)) {
     responder.send(response);
   }
 }

@@ -300,7 +300,7 @@ io::Flow<> handle_delete_groups(const Context& context, const Caller& caller, co
   DeleteGroupsResponse response;
   for (const std::string_view name : request.groups) response.groups.push_back({.name = std::string(name)});
   const auto remove = [&](std::size_t i) { return delete_group(context, caller, response.groups[i]); };
-  if (co_await for_each_item(context, caller, request.groups.size(), Concurrency::kChanges, remove)) {
+  if (co_await for_each_change(context, caller, request.groups.size(), Concurrency::kChanges, remove)) {
     responder.send(response);
   }
 }

@@ -101,7 +101,7 @@ io::Flow<> handle_alter_quotas(const Context& context, const Caller& caller, con
   const auto alter = [&](std::size_t i) {
     return alter_quota(context, caller, request.entries[i], request.only_validate, response.entries[i]);
   };
-  if (co_await for_each_item(context, caller, request.entries.size(), Concurrency::kUserChanges, alter)) {
+  if (co_await for_each_change(context, caller, request.entries.size(), Concurrency::kUserChanges, alter)) {
     responder.send(response);
   }
 }

@@ -114,7 +114,7 @@ io::Flow<> handle_alter_scram_users(const Context& context, const Caller& caller
   const auto alter = [&](std::size_t i) {
     return alter_user(context, caller, std::move(changes[response.results[i].user].command), response.results[i]);
   };
-  if (co_await for_each_item(context, caller, response.results.size(), Concurrency::kUserChanges, alter)) {
+  if (co_await for_each_change(context, caller, response.results.size(), Concurrency::kUserChanges, alter)) {
     responder.send(response);
   }
 }

@@ -189,7 +189,8 @@ io::Flow<> handle_alter_share_offsets(const Context& context, const Caller& call
     const auto& [index, offset] = partition_request;
     return move_queue(context, caller, request.group, find_partition(*view, topic, index), offset, part);
   };
-  if (co_await for_each_partition(context, caller, request, response, Concurrency::kChanges, move)) {
+  if (co_await for_each_partition<OnDisconnect::kFinish>(context, caller, request, response, Concurrency::kChanges,
+                                                         move)) {
     responder.send(response);
   }
 }
@@ -203,7 +204,7 @@ io::Flow<> handle_delete_share_offsets(const Context& context, const Caller& cal
   if (response.error != KafkaError::kNone) co_return responder.send(response);
   for (const auto& topic : request.topics) response.topics.push_back({.name = std::string(topic.name)});
   const auto forget = [&](std::size_t i) { return forget_topic(context, caller, group, response.topics[i]); };
-  if (co_await for_each_item(context, caller, request.topics.size(), Concurrency::kScans, forget)) {
+  if (co_await for_each_change(context, caller, request.topics.size(), Concurrency::kScans, forget)) {
     responder.send(response);
   }
 }

@@ -257,7 +257,7 @@ io::Flow<> handle_create_topics(const Context& context, const Caller& caller, co
   const auto create = [&](std::size_t i) {
     return create_one(context, caller, request.topics[request_indexes[i]], request.only_validate, response.topics[i]);
   };
-  if (co_await for_each_item(context, caller, response.topics.size(), Concurrency::kChanges, create)) {
+  if (co_await for_each_change(context, caller, response.topics.size(), Concurrency::kChanges, create)) {
     responder.send(response);
   }
 }
@@ -274,7 +274,7 @@ io::Flow<> handle_delete_topics(const Context& context, const Caller& caller, co
   if (needs_barrier) caught_up = co_await metadata::await_barrier(context.metadata);
   DeleteTopicsResponse response = outline_deletions(request);
   const auto remove = [&](std::size_t i) { return delete_one(context, caller, caught_up, response.topics[i]); };
-  if (co_await for_each_item(context, caller, response.topics.size(), Concurrency::kChanges, remove)) {
+  if (co_await for_each_change(context, caller, response.topics.size(), Concurrency::kChanges, remove)) {
     responder.send(response);
   }
 }
@@ -287,7 +287,7 @@ io::Flow<> handle_create_partitions(const Context& context, const Caller& caller
   const auto grow = [&](std::size_t i) {
     return add_partitions(context, caller, request.topics[i], request.only_validate, response.topics[i]);
   };
-  if (co_await for_each_item(context, caller, request.topics.size(), Concurrency::kChanges, grow)) {
+  if (co_await for_each_change(context, caller, request.topics.size(), Concurrency::kChanges, grow)) {
     responder.send(response);
   }
 }
@@ -296,7 +296,8 @@ io::Flow<> handle_delete_records(const Context& context, const Caller& caller, c
                                  Responder responder) {
   auto response = outline_response<DeleteRecordsResponse>(request);
   const auto trim = std::bind_front(delete_records, std::cref(context), std::cref(caller));
-  if (co_await for_each_partition(context, caller, request, response, Concurrency::kChanges, trim)) {
+  if (co_await for_each_partition<OnDisconnect::kFinish>(context, caller, request, response, Concurrency::kChanges,
+                                                         trim)) {
     responder.send(response);
   }
 }

@@ -104,10 +104,11 @@ struct TransactionFilter {
 
 io::Flow<> write_marker(const Context& context, const Caller& caller, const WriteTxnMarkersRequest::Marker& marker,
                         WriteTxnMarkersResponse::Marker& result) {
-  co_await for_each_partition(context, caller, marker, result, Concurrency::kChanges,
-                              [&](std::string_view topic, std::int32_t, PartitionError& partition) {
-                                return abort_in_partition(context, caller, marker, topic, partition);
-                              });
+  co_await for_each_partition<OnDisconnect::kFinish>(
+      context, caller, marker, result, Concurrency::kChanges,
+      [&](std::string_view topic, std::int32_t, PartitionError& partition) {
+        return abort_in_partition(context, caller, marker, topic, partition);
+      });
 }
 
 io::Flow<> describe_producers(const Context& context, const Caller& caller, std::string_view topic, std::int32_t index,
@@ -140,7 +141,7 @@ io::Flow<> handle_write_txn_markers(const Context& context, const Caller& caller
   const auto write = [&](std::size_t i) {
     return write_marker(context, caller, request.markers[i], response.markers[i]);
   };
-  if (co_await for_each_item(context, caller, request.markers.size(), Concurrency::kChanges, write)) {
+  if (co_await for_each_change(context, caller, request.markers.size(), Concurrency::kChanges, write)) {
     responder.send(response);
   }
 }
