@@ -141,7 +141,10 @@ std::string change_of(const protocol::Request& request) {
       if (word.starts_with("admin=") || word.starts_with("rate=")) text.append(" ").append(word);
     }
   }
-  if (const auto node = request.get<protocol::NodeOptions>().node; node != NodeId()) text += fmt::format(" {}", node);
+  const auto options = request.get<protocol::NodeOptions>();
+  if (options.node != NodeId()) text += fmt::format(" {}", options.node);
+  if (options.cancel) text += " cancel";
+  if (options.lose_data) text += " lose-data";
   return text;
 }
 
