@@ -8,7 +8,8 @@ import struct
 import time
 
 from api_case import ApiCase
-from kafka.protocol.admin import ApiVersionRequest, CreateTopicsRequest, DeleteTopicsRequest
+from kafka.protocol.admin import ApiVersionRequest, CreateTopicsRequest, DeleteGroupsRequest, DeleteTopicsRequest
+from kafka.protocol.commit import OffsetCommitRequest
 from nodes import until
 
 ATTEMPTS = 40
@@ -67,13 +68,19 @@ class Disconnect(ApiCase):
             time.sleep(took * number / ATTEMPTS)
             reset(connection)
 
-    def audited(self):
+    def lines(self):
         lines = self.audit.read_text().splitlines(keepends=True)
-        return " ".join(json.loads(line[line.index("{"):])["change"] for line in lines if line.endswith("\n"))
+        return [json.loads(line[line.index("{"):]) for line in lines if line.endswith("\n")]
+
+    def audited(self):
+        return " ".join(line["change"] for line in self.lines())
 
     def check_audited(self, names):
         self.assertIn(f"change{ATTEMPTS - 1}", names)
         until(lambda: all(name in self.audited() for name in names), f"each of {names} has its line")
+
+    def groups(self):
+        return {row["name"] for row in self.api("GET /groups")["groups"]}
 
     def check_topics(self):
         topics = self.api("GET /topics")["topics"]
@@ -105,12 +112,34 @@ class Disconnect(ApiCase):
         self.disconnect_at_each_moment(self.api.node.admin_port, lambda name: self.http(f"PUT /v1/topics/{name}?partitions=3"))
         self.check_topics()
 
+    def test_a_group_over_kafkas_protocol(self):
+        port = self.api.node.kafka_port
+        self.api("PUT /topics/t")
+        for number in range(ATTEMPTS):
+            exchange(port, kafka_frame(OffsetCommitRequest[2](f"change{number:02}", -1, "", -1, [("t", [(0, 0, "")])])))
+        before = until(lambda: len(names := self.groups()) == ATTEMPTS and names, "all groups are listed")
+        self.disconnect_at_each_moment(port, lambda name: kafka_frame(DeleteGroupsRequest[1]([name])))
+        self.check_audited(until(lambda: before - self.groups(), "the list of groups is current"))
+
+    def test_a_deletion_of_offsets_has_a_line_for_each_outcome(self):
+        def string(text):
+            return struct.pack(">h", len(text)) + text.encode()
+        port = self.api.node.kafka_port
+        self.api("PUT /topics/t")
+        exchange(port, kafka_frame(OffsetCommitRequest[2]("g", -1, "", -1, [("t", [(0, 0, "")])])))
+        offset_delete = (struct.pack(">hhih", 47, 0, 1, -1) + string("g") + struct.pack(">i", 2)
+                         + string("t") + struct.pack(">iii", 2, 0, 7) + string("none") + struct.pack(">ii", 1, 0))
+        exchange(port, struct.pack(">i", len(offset_delete)) + offset_delete)
+        until(lambda: "topic none" in self.audited(), "the last line is written")
+        self.assertEqual([(line["change"].removeprefix("delete offsets of group g in "), line["outcome"]) for line in self.lines()[-3:]],
+                         [("topic t, 1 of 2 partitions", "OK"), ("topic t, 1 of 2 partitions", "refused: unknown_topic_or_partition"),
+                          ("topic none", "refused: unknown_topic_or_partition")])
+
     def test_a_group_over_http(self):
         self.api("PUT /topics/t")
         self.disconnect_at_each_moment(self.api.node.admin_port, lambda name: self.http(f"POST /v1/topics/t/groups/{name}/seek?to=latest"))
         self.api("POST /topics/t/groups/last/seek", to="latest")
-        self.check_audited(until(lambda: "last" in (names := [row["name"] for row in self.api("GET /groups")["groups"]]) and names,
-                                 "the list of groups is current"))
+        self.check_audited(until(lambda: "last" in (names := self.groups()) and names, "the list of groups is current"))
 
     def test_an_acl_for_the_host_applies_to_a_client_that_resets_at_once(self):
         node = self.api.node

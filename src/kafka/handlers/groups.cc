@@ -12,6 +12,7 @@
 #include "base/text_encoding.h"
 #include "consumer_groups/coordinator.h"
 #include "kafka/brokers.h"
+#include "kafka/handlers/admin_call.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/handlers/share.h"
 #include "kafka/handlers/transactions.h"
@@ -152,12 +153,14 @@ io::Flow<> describe_group(const Context& context, const Caller& caller, std::int
 }
 
 io::Flow<> delete_group(const Context& context, const Caller& caller, DeleteGroupsResponse::Group& group_response) {
-  group_response.error = group_error(caller, Operation::kDelete, group_response.name);
-  if (group_response.error != KafkaError::kNone) co_return;
-  group_response.error = co_await delete_share_queues(context, group_response.name);
-  if (group_response.error != KafkaError::kNone) co_return;
-  group_response.error =
-      code_of(co_await ask_coordinator<GroupError>(context, group_response.name, &Coordinator::change, plan_deletion));
+  const std::string& name = group_response.name;
+  KafkaError error = group_error(caller, Operation::kDelete, name);
+  if (error == KafkaError::kNone) error = co_await delete_share_queues(context, name);
+  if (error == KafkaError::kNone) {
+    error = code_of(co_await ask_coordinator<GroupError>(context, name, &Coordinator::change, plan_deletion));
+  }
+  audit_change(context, caller, "delete group " + name, error);
+  group_response.error = error;
 }
 
 }  // namespace

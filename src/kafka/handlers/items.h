@@ -59,8 +59,9 @@ io::Flow<bool> for_each_change(const Context& context, const Caller& caller, std
                                auto item) {
   const ChangeInFlight change(context);
   const auto go_on = [&] { return change.may_outlive_client() || !caller.connection.expired(); };
-  if (co_await io::for_each(context.loop, count, std::to_underlying(concurrency), std::move(item), go_on))
+  if (co_await io::for_each(context.loop, count, std::to_underlying(concurrency), std::move(item), go_on)) {
     co_return true;
+  }
   log::warn(
       "client {}: its request with {} changes stops midway: it has disconnected, and more than {} such requests are in "
       "flight",

@@ -7,6 +7,7 @@
 
 #include "base/planted_bug.h"
 #include "consumer_groups/coordinator.h"
+#include "kafka/handlers/admin_call.h"
 #include "kafka/handlers/groups.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/handlers/transactions.h"
@@ -287,8 +288,12 @@ io::Flow<> handle_offset_fetch(const Context& context, const Caller& caller, con
 
 io::Flow<> handle_offset_delete(const Context& context, const Caller& caller, const OffsetDeleteRequest& request,
                                 Responder responder) {
+  const auto respond = [&](const OffsetDeleteResponse& response) {
+    audit_topics(context, caller, "delete offsets of group " + std::string(request.group), response);
+    responder.send(response);
+  };
   const KafkaError denied = group_error(caller, Operation::kDelete, request.group);
-  if (denied != KafkaError::kNone) co_return responder.send(OffsetDeleteResponse{.error = denied});
+  if (denied != KafkaError::kNone) co_return respond({.error = denied});
   const metadata::ViewPtr view = context.metadata.view();
   OffsetDeletion deletion{.response = outline_response<OffsetDeleteResponse>(request)};
   const auto add = [&](const FoundTopic& topic, const OffsetDeleteRequest::Partition&, PartitionError& result) {
@@ -299,7 +304,7 @@ io::Flow<> handle_offset_delete(const Context& context, const Caller& caller, co
   each_partition(caller, Operation::kRead, *view, false, request, deletion.response, add);
   const GroupError error = co_await ask_coordinator<GroupError>(context, request.group, &Coordinator::change,
                                                                 std::bind_front(&OffsetDeletion::plan, &deletion));
-  responder.send(error == GroupError::kNone ? deletion.response : OffsetDeleteResponse{.error = code_of(error)});
+  respond(error == GroupError::kNone ? deletion.response : OffsetDeleteResponse{.error = code_of(error)});
 }
 
 }  // namespace walrus::kafka

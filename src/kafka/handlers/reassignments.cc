@@ -170,8 +170,9 @@ io::Flow<> handle_alter_reassignments(const Context& context, const Caller& call
     return reassign_topic(context, caller, request.topics[topics[topic].front()].name, request.may_change_count,
                           std::move(reassignments));
   };
-  if (co_await for_each_change(context, caller, topics.size(), Concurrency::kChanges, reassign))
+  if (co_await for_each_change(context, caller, topics.size(), Concurrency::kChanges, reassign)) {
     responder.send(response);
+  }
 }
 
 io::Flow<> handle_list_reassignments(const Context& context, const Caller& caller,

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "broker/partition_reader.h"
+#include "kafka/handlers/admin_call.h"
 #include "kafka/handlers/groups.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/handlers/share.h"
@@ -151,6 +152,50 @@ io::Flow<> forget_topic(const Context& context, const Caller& caller, const std:
   if (part.error == KafkaError::kNone) part.error = co_await forget_subscription(context, group, found.topic->id);
 }
 
+io::Flow<> alter_offsets(const Context& context, const Caller& caller, const AlterShareGroupOffsetsRequest& request,
+                         AlterShareGroupOffsetsResponse& response) {
+  response.error = group_error(caller, Operation::kRead, request.group);
+  if (response.error == KafkaError::kNone && !valid_share_group(request.group)) {
+    response.error = KafkaError::kInvalidGroupId;
+  }
+  if (response.error != KafkaError::kNone) co_return;
+  response.error =
+      code_of(co_await ask_coordinator<GroupError>(context, request.group, &Coordinator::ensure_empty_share_group));
+  if (response.error != KafkaError::kNone) co_return;
+  const metadata::ViewPtr view = context.metadata.view();
+  for (const auto& topic : request.topics) {
+    const FoundTopic found = find_topic(caller, Operation::kRead, *view, topic.name);
+    response.topics.push_back({std::string(topic.name), found.topic ? topic_uuid(*view, *found.topic) : Uuid()});
+    for (const auto& [index, offset] : topic.partitions) {
+      const FoundPartition partition = found.partition(*view, index);
+      response.topics.back().partitions.push_back(
+          {index, partition && offset < 0 ? KafkaError::kOffsetOutOfRange : partition.error});
+    }
+  }
+  const auto move = [&](std::string_view topic, const auto& partition_request, auto& part) {
+    const auto& [index, offset] = partition_request;
+    return move_queue(context, caller, request.group, find_partition(*view, topic, index), offset, part);
+  };
+  if (!co_await for_each_partition<OnDisconnect::kFinish>(context, caller, request, response, Concurrency::kChanges,
+                                                          move)) {
+    response.error = KafkaError::kRequestTimedOut;
+  }
+}
+
+io::Flow<> delete_offsets(const Context& context, const Caller& caller, const DeleteShareGroupOffsetsRequest& request,
+                          DeleteShareGroupOffsetsResponse& response) {
+  response.error = group_error(caller, Operation::kDelete, request.group);
+  if (response.error != KafkaError::kNone) co_return;
+  const std::string group(request.group);
+  response.error = (co_await find_share_group(context, group)).error_unless_empty();
+  if (response.error != KafkaError::kNone) co_return;
+  for (const auto& topic : request.topics) response.topics.push_back({.name = std::string(topic.name)});
+  const auto forget = [&](std::size_t i) { return forget_topic(context, caller, group, response.topics[i]); };
+  if (!co_await for_each_change(context, caller, request.topics.size(), Concurrency::kScans, forget)) {
+    response.error = KafkaError::kRequestTimedOut;
+  }
+}
+
 }  // namespace
 
 io::Flow<> handle_describe_share_offsets(const Context& context, const Caller& caller,
@@ -167,46 +212,18 @@ io::Flow<> handle_describe_share_offsets(const Context& context, const Caller& c
 
 io::Flow<> handle_alter_share_offsets(const Context& context, const Caller& caller,
                                       const AlterShareGroupOffsetsRequest& request, Responder responder) {
-  AlterShareGroupOffsetsResponse response{.error = group_error(caller, Operation::kRead, request.group)};
-  if (response.error == KafkaError::kNone && !valid_share_group(request.group)) {
-    response.error = KafkaError::kInvalidGroupId;
-  }
-  if (response.error != KafkaError::kNone) co_return responder.send(response);
-  response.error =
-      code_of(co_await ask_coordinator<GroupError>(context, request.group, &Coordinator::ensure_empty_share_group));
-  if (response.error != KafkaError::kNone) co_return responder.send(response);
-  const metadata::ViewPtr view = context.metadata.view();
-  for (const auto& topic : request.topics) {
-    const FoundTopic found = find_topic(caller, Operation::kRead, *view, topic.name);
-    response.topics.push_back({std::string(topic.name), found.topic ? topic_uuid(*view, *found.topic) : Uuid()});
-    for (const auto& [index, offset] : topic.partitions) {
-      const FoundPartition partition = found.partition(*view, index);
-      response.topics.back().partitions.push_back(
-          {index, partition && offset < 0 ? KafkaError::kOffsetOutOfRange : partition.error});
-    }
-  }
-  const auto move = [&](std::string_view topic, const auto& partition_request, auto& part) {
-    const auto& [index, offset] = partition_request;
-    return move_queue(context, caller, request.group, find_partition(*view, topic, index), offset, part);
-  };
-  if (co_await for_each_partition<OnDisconnect::kFinish>(context, caller, request, response, Concurrency::kChanges,
-                                                         move)) {
-    responder.send(response);
-  }
+  AlterShareGroupOffsetsResponse response;
+  co_await alter_offsets(context, caller, request, response);
+  audit_topics(context, caller, "alter offsets of share group " + std::string(request.group), response);
+  responder.send(response);
 }
 
 io::Flow<> handle_delete_share_offsets(const Context& context, const Caller& caller,
                                        const DeleteShareGroupOffsetsRequest& request, Responder responder) {
-  DeleteShareGroupOffsetsResponse response{.error = group_error(caller, Operation::kDelete, request.group)};
-  if (response.error != KafkaError::kNone) co_return responder.send(response);
-  const std::string group(request.group);
-  response.error = (co_await find_share_group(context, group)).error_unless_empty();
-  if (response.error != KafkaError::kNone) co_return responder.send(response);
-  for (const auto& topic : request.topics) response.topics.push_back({.name = std::string(topic.name)});
-  const auto forget = [&](std::size_t i) { return forget_topic(context, caller, group, response.topics[i]); };
-  if (co_await for_each_change(context, caller, request.topics.size(), Concurrency::kScans, forget)) {
-    responder.send(response);
-  }
+  DeleteShareGroupOffsetsResponse response;
+  co_await delete_offsets(context, caller, request, response);
+  audit_topics(context, caller, "delete offsets of share group " + std::string(request.group), response);
+  responder.send(response);
 }
 
 io::Flow<KafkaError> delete_share_queues(const Context& context, const std::string& group) {
