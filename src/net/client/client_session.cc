@@ -74,11 +74,6 @@ bool ClientSession::open_connection() {
   return true;
 }
 
-void ClientSession::introduce() {
-  introduced_ = true;
-  protocol_->on_connected({.encrypted = socket_.secured(), .owner = socket_.other_owner()});
-}
-
 void ClientSession::end() {
   if (!open()) return;
   phase_ = Phase::kEnding;
@@ -139,7 +134,9 @@ bool ClientSession::receive() {
     on_read_error(error);
     return false;
   }
-  if (!introduced_) introduce();
+  if (!std::exchange(introduced_, true)) {
+    protocol_->on_connected({.encrypted = socket_.secured(), .owner = socket_.other_owner()});
+  }
   received_bytes_ += size;
   last_read_ = group_.sweep_number();
   if (open()) take_fresh({buffer.data(), size});

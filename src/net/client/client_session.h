@@ -133,8 +133,6 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
 
   /// Detects whether the client uses TLS. False while too few bytes have arrived, or when the session has ended.
   bool open_connection();
-  /// Tells the protocol who the client is, when the first application bytes arrive.
-  void introduce();
   void on_read_error(const Socket::Error& error);
   bool within_limits(bool reads) const;
   bool wants_input() const;
