@@ -61,6 +61,7 @@ class Scrub(NodeCase):
         self.cli(node, "user", "add", "watcher", stdin=ROOT_PASSWORD)
         self.cli(node, "acl", "add", "watcher", "describe", "cluster")
         watcher = ["--user", "watcher", "--password-file", self.folder / "password"]
+        until(lambda: "(logs)" in self.try_cli(node, "top", "--once").stdout, "the figures of `top`, which are cached, have the damage")
         for command in ["status"], ["metrics"], ["top", "--once"]:
             self.assertIn("(logs)", self.try_cli(node, *command).stdout)
             shown = self.try_cli(node, *command, login=watcher).stdout
