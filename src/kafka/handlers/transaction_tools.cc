@@ -102,13 +102,24 @@ struct TransactionFilter {
   }
 };
 
-io::Flow<> write_marker(const Context& context, const Caller& caller, const WriteTxnMarkersRequest::Marker& marker,
-                        WriteTxnMarkersResponse::Marker& result) {
-  co_await for_each_partition<OnDisconnect::kFinish>(
-      context, caller, marker, result, Concurrency::kChanges,
-      [&](std::string_view topic, std::int32_t, PartitionError& partition) {
-        return abort_in_partition(context, caller, marker, topic, partition);
-      });
+/// One partition of one marker of a request.
+struct MarkerTarget {
+  const WriteTxnMarkersRequest::Marker& marker;
+  std::string_view topic;
+  PartitionError& result;
+};
+
+std::vector<MarkerTarget> targets_of(const WriteTxnMarkersRequest& request, WriteTxnMarkersResponse& response) {
+  std::vector<MarkerTarget> targets;
+  for (std::size_t i = 0; i < request.markers.size(); ++i) {
+    const WriteTxnMarkersRequest::Marker& marker = request.markers[i];
+    for (std::size_t topic = 0; topic < marker.topics.size(); ++topic) {
+      for (PartitionError& result : response.markers[i].topics[topic].partitions) {
+        targets.push_back({marker, marker.topics[topic].name, result});
+      }
+    }
+  }
+  return targets;
 }
 
 io::Flow<> describe_producers(const Context& context, const Caller& caller, std::string_view topic, std::int32_t index,
@@ -130,18 +141,15 @@ io::Flow<> handle_write_txn_markers(const Context& context, const Caller& caller
     response.markers.emplace_back(outline_response<WriteTxnMarkersResponse::Marker>(marker)).producer_id =
         marker.producer_id;
   }
+  const std::vector<MarkerTarget> targets = targets_of(request, response);
   if (!co_await metadata::await_barrier(context.metadata)) {
-    for (auto& marker : response.markers) {
-      for (auto& topic : marker.topics) {
-        for (PartitionError& result : topic.partitions) result.error = KafkaError::kNotLeaderOrFollower;
-      }
-    }
+    for (const MarkerTarget& target : targets) target.result.error = KafkaError::kNotLeaderOrFollower;
     co_return responder.send(response);
   }
   const auto write = [&](std::size_t i) {
-    return write_marker(context, caller, request.markers[i], response.markers[i]);
+    return abort_in_partition(context, caller, targets[i].marker, targets[i].topic, targets[i].result);
   };
-  if (co_await for_each_change(context, caller, request.markers.size(), Concurrency::kChanges, write)) {
+  if (co_await for_each_change(context, caller, targets.size(), Concurrency::kChanges, write)) {
     responder.send(response);
   }
 }
