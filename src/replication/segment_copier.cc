@@ -58,7 +58,9 @@ io::Flow<Status> SegmentCopier::copy() {
     SegmentVerifier verifier(context_.loop, context_.store, context_.limit, sealed);
     const Status verified = co_await verifier.verify();
     if (verified) break;
-    if (verified.error().code != ErrorCode::kCorrupt) co_return verified;
+    // A bad sector in a replica that was here before would fail every later attempt, too.
+    const bool is_unreadable = left_over_ && verified.error().code == ErrorCode::kIo;
+    if (verified.error().code != ErrorCode::kCorrupt && !is_unreadable) co_return verified;
     log::warn("topic {} segment {}: the replica here differs from the sealed segment: {}",
               PartitionNames::of(sealed.key.partition), sealed.key.segment, verified.error().message());
     // The replica that was here may have batches that are damaged on all sources.

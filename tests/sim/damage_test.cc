@@ -169,6 +169,20 @@ TEST_P(ThreeNodes, NoTrimIsAdvisedWhileANodeIsDownAndItsReturnMendsTheOthers) {
   expect_readable("a");
 }
 
+TEST_P(ThreeNodes, ARepairGetsPastABadSectorInWhatTheNodeHadBefore) {
+  const NodeId victim = follower();
+  until_written_out(victim);
+  cluster_.world().run_for(1s);
+  const std::string path = open_file();
+  cluster_.kill_process(victim);
+  for (int i = 0; i < 40; ++i) ASSERT_TRUE(soon([&] { return put("a", 3'000) == "OK"; }));
+  ASSERT_NE(open_file(), path);
+  restart(victim);
+  cluster_.disk(victim).add_bad_sector(path, 10'000);
+  EXPECT_TRUE(soon([&] { return cluster_.missing_copy().empty(); }, 60s)) << cluster_.missing_copy();
+  expect_readable("a");
+}
+
 TEST_P(ThreeNodes, AFailoverThatDamageBlocksIsNamed) {
   for (const NodeId id : cluster_.ids()) until_written_out(id);
   const std::string path = open_file();
