@@ -32,28 +32,43 @@ const NodeId kSelf(1);
 constexpr const char* kKafkaAddress = "127.0.0.1:9092";
 /// Small enough for a run to use several files of the log, so that the count includes their rotation.
 constexpr std::uint64_t kWalFileBytes = 8 * limits::kMiB;
+/// Longer than any run.
+constexpr io::Duration kNever = std::chrono::hours(24);
 }  // namespace
 
-/// Counts what other shards post.
+/// Counts what other shards post. Its clock can stand still, so that a count is the same on a slow machine: otherwise
+/// it would include the periodic work that happens to fall into a counted turn. The real clock is still read, and
+/// timers are still set, since a request pays for that.
 class LoneNode::ShardLoop final : public io::Loop {
  public:
-  explicit ShardLoop(LoneNode& node) : node_(node) {}
+  ShardLoop(LoneNode& node, bool stands_still) : node_(node), stands_still_(stands_still) {}
 
-  io::TimePoint now() const override { return real.now(); }
-  io::TimePoint turn_time() const override { return real.turn_time(); }
-  std::int64_t wall_ms() const override { return real.wall_ms(); }
+  io::TimePoint now() const override { return shown(real.now(), started_); }
+  io::TimePoint turn_time() const override { return shown(real.turn_time(), started_); }
+  std::int64_t wall_ms() const override { return shown(real.wall_ms(), started_wall_ms_); }
   void post(io::Task task) override {
     if (node_.running_ != this) ++node_.messages_;
     real.post(std::move(task));
   }
-  io::Timer after(io::Duration delay, io::Task task) override { return real.after(delay, std::move(task)); }
+  io::Timer after(io::Duration delay, io::Task task) override {
+    if (stands_still_ && delay > io::Duration(0) && delay < kNever) delay += kNever;
+    return real.after(delay, std::move(task));
+  }
   std::uint64_t random() override { return real.random(); }
   bool in_thread() const override { return true; }
 
   io::AsioLoop real{"shard"};
 
  private:
+  template <class Time>
+  Time shown(Time real_time, Time start) const {
+    return stands_still_ ? start : real_time;
+  }
+
   LoneNode& node_;
+  const bool stands_still_;
+  const io::TimePoint started_ = node_.loops_.empty() ? real.now() : node_.loops_.front()->now();
+  const std::int64_t started_wall_ms_ = node_.loops_.empty() ? real.wall_ms() : node_.loops_.front()->wall_ms();
 };
 
 struct LoneNode::Shard {
@@ -66,7 +81,9 @@ struct LoneNode::Shard {
     options.engine.wal_quiet_delay = std::chrono::hours(1);
     options.engine.wal_write_times = &wal_write_times;
     WALRUS_ASSERT(disk->make_directories(options.directory).has_value(), "the disk takes a directory");
-    auto opened = storage::open_shard_store(*disk, loop.real, options);
+    // A real disk completes its requests on the real loop.
+    io::Loop& store_loop = directory.empty() ? static_cast<io::Loop&>(loop) : loop.real;
+    auto opened = storage::open_shard_store(*disk, store_loop, options);
     WALRUS_ASSERT(opened.has_value(), "the disk takes a shard");
     store = std::move(*opened);
     broker.emplace(loop, *store, metadata, transport, node.directory_,
@@ -142,7 +159,7 @@ LoneNode::LoneNode(std::size_t shards, std::size_t topics, std::uint32_t partiti
   }
   directory_.shards.resize(shards);
   for (std::uint32_t number = 0; number < shards; ++number) {
-    loops_.push_back(std::make_unique<ShardLoop>(*this));
+    loops_.push_back(std::make_unique<ShardLoop>(*this, directory.empty()));
     Shard& shard = *shards_.emplace_back(std::make_unique<Shard>(*this, number, directory));
     directory_.shards[number] = {.loop = &shard.loop, .service = &*shard.broker};
   }
