@@ -1,6 +1,7 @@
 #include "io/file.h"
 
 #include <ranges>
+#include <utility>
 
 namespace walrus::io {
 namespace {
@@ -26,6 +27,10 @@ Result<std::string> Disk::read_file(const std::string& path) {
   WALRUS_ASSIGN(const std::size_t read, file->read(0, content.data(), content.size()));
   content.resize(read);
   return content;
+}
+
+void Disk::async_sync_directory(const std::string& path, Loop& loop, Done done) {
+  loop.post([synced = sync_directory(path), done = std::move(done)]() mutable { done(std::move(synced)); });
 }
 
 Status Disk::sync_together(const std::string& /*root*/, const std::function<Changed()>& change) {

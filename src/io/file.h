@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,6 +33,8 @@ struct OpenOptions {
   /// same fallback, durable after sync() of any handle of the file. Other handles see what is written as soon as it is
   /// done.
   bool direct = false;
+  /// The kernel reads no more than it is asked for, since the disk's scheduler would not see the rest.
+  bool no_read_ahead = false;
 
   bool aligned() const { return direct_sync || direct; }
 };
@@ -52,6 +55,10 @@ class File {
   /// metadata. A file that already has that size is only synced.
   virtual Status prewrite(std::uint64_t size) = 0;
 
+  /// As read(), if the page cache has the whole range. Nothing if the read would need the disk, or may.
+  virtual std::optional<std::size_t> read_cached(std::uint64_t /*position*/, char* /*into*/, std::size_t /*size*/) {
+    return std::nullopt;
+  }
   /// A hint that this range will be read soon, in order. Does not wait for the data.
   virtual void will_read(std::uint64_t /*position*/, std::uint64_t /*size*/) {}
   /// A hint that the next read of this range should come from the disk, not from the page cache.
@@ -67,6 +74,10 @@ class File {
     async_write(position, bytes, std::move(done));
     return false;
   }
+  /// Hands the range's dirty pages, written through any handle, to the disk; they stay in the page cache. That makes
+  /// nothing durable, but leaves little for the sync. Linux reports a failed page once to each handle, so the sync must
+  /// use another handle.
+  virtual void async_write_back(std::uint64_t position, std::uint64_t size, Done done) = 0;
   virtual void async_read(std::uint64_t position, char* into, std::size_t size, ReadDone done) = 0;
   virtual void async_sync(Done done) = 0;
 };
@@ -99,6 +110,8 @@ class Disk {
   virtual Result<bool> exists(const std::string& path) = 0;
   /// Makes creations, renames and removals in the directory durable.
   virtual Status sync_directory(const std::string& path) = 0;
+  /// As sync_directory(), for the changes before the call. `done` runs on `loop`, never before the call returns.
+  virtual void async_sync_directory(const std::string& path, Loop& loop, Done done);
   struct Changed {
     std::vector<std::string> files;
     std::vector<std::string> directories;

@@ -28,6 +28,12 @@ std::int64_t attempt(const FileOperation& operation) {
     case FileOperation::Kind::kSync:
       result = fdatasync(operation.file->fd);
       break;
+    case FileOperation::Kind::kWriteBack:
+      result = sync_file_range(operation.file->fd, position, static_cast<off_t>(size), kWriteBackFlags);
+      break;
+    case FileOperation::Kind::kSyncDirectory:
+      result = fsync(operation.file->fd);
+      break;
   }
   return result < 0 ? -errno : result;
 }
@@ -42,7 +48,7 @@ bool FileOperation::advance(std::int64_t result) {
     error = static_cast<int>(-result);
     return true;
   }
-  if (kind == Kind::kSync) return true;
+  if (kind != Kind::kRead && kind != Kind::kWrite) return true;
   transferred += static_cast<std::size_t>(result);
   if (transferred == size) return true;
   if (kind == Kind::kWrite) {
@@ -60,7 +66,7 @@ void FileOperation::execute() {
 }
 
 void FileOperation::finish() {
-  static constexpr const char* kNames[] = {"read", "write", "sync"};
+  static constexpr const char* kNames[] = {"read", "write", "sync", "write back", "sync directory"};
   Status status;
   if (error != 0) status = fail(system_error(error, kNames[static_cast<int>(kind)], file->path));
   if (auto* read_done = std::get_if<ReadDone>(&done)) {

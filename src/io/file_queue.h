@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <fcntl.h>
 #include <string>
 #include <utility>
 #include <variant>
@@ -26,9 +27,13 @@ struct FileHandle {
   ~FileHandle();
 };
 
+/// The flags of sync_file_range() that write a range's dirty pages, and wait for them.
+inline constexpr unsigned kWriteBackFlags =
+    SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+
 /// One operation, from the call until its callback.
 struct FileOperation {
-  enum class Kind { kRead, kWrite, kSync };
+  enum class Kind { kRead, kWrite, kSync, kWriteBack, kSyncDirectory };
 
   Kind kind = Kind::kSync;
   FileHandle* file = nullptr;

@@ -15,6 +15,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <unistd.h>
+#include <utility>
 
 #include "base/log.h"
 #include "io/posix_file.h"
@@ -122,6 +123,7 @@ Result<std::unique_ptr<File>> PosixDisk::open(const std::string& path, OpenOptio
     fd = open_retrying(path, flags | sync);
   }
   if (fd < 0) return fail(system_error(errno, "open", path));
+  if (options.no_read_ahead && !direct) (void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
   return std::make_unique<PosixFile>(fd, direct, path, loop != nullptr ? &queue_for(*loop) : nullptr);
 }
 
@@ -192,6 +194,14 @@ Status PosixDisk::sync_directory(const std::string& path) {
   close(fd);
   if (error != 0) return fail(system_error(error, "sync directory", path));
   return {};
+}
+
+void PosixDisk::async_sync_directory(const std::string& path, Loop& loop, Done done) {
+  const int fd = open_retrying(path, O_RDONLY | O_DIRECTORY);
+  if (fd < 0) return Disk::async_sync_directory(path, loop, std::move(done));  // which reports why
+  const auto directory = std::make_shared<PosixFile>(fd, false, path, &queue_for(loop));
+  directory->async_sync_directory(
+      [directory, done = std::move(done)](Status synced) mutable { done(std::move(synced)); });
 }
 
 Status PosixDisk::sync_together(const std::string& root, const std::function<Changed()>& change) {

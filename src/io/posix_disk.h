@@ -37,6 +37,7 @@ class PosixDisk final : public Disk {
   Result<std::vector<std::string>> list(const std::string& path) override;
   Result<bool> exists(const std::string& path) override;
   Status sync_directory(const std::string& path) override;
+  void async_sync_directory(const std::string& path, Loop& loop, Done done) override;
   Status sync_together(const std::string& root, const std::function<Changed()>& change) override;
   Result<DiskSpace> space(const std::string& path) override;
   std::size_t max_open_files() const override;

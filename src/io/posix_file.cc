@@ -1,8 +1,11 @@
 #include "io/posix_file.h"
 
 #include <sys/stat.h>
+#include <sys/uio.h>
 
 #include <algorithm>
+#include <array>
+#include <atomic>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -42,6 +45,21 @@ int write_zeros(int fd, std::uint64_t position, std::uint64_t end) {
     position += size;
   }
   return 0;
+}
+
+/// Asks cachestat(2), which Linux has from 6.5 on. Where that is missing or forbidden, the range may be cached.
+bool may_be_cached(int fd, std::uint64_t position, std::uint64_t size) {
+  constexpr long kCachestat = 451;  // on all architectures; Debian 12's headers lack it
+  static const auto kPageBytes = static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+  static std::atomic<bool> is_missing = false;
+  if (is_missing) return true;
+  const std::array<std::uint64_t, 2> range{position, size};
+  std::array<std::uint64_t, 5> counts{};  // the first is that of the cached pages
+  if (syscall(kCachestat, fd, range.data(), counts.data(), 0) != 0) {
+    if (errno == ENOSYS) is_missing = true;
+    return true;
+  }
+  return counts[0] > (position + size - 1) / kPageBytes - position / kPageBytes;
 }
 
 }  // namespace
@@ -107,6 +125,21 @@ Status PosixFile::prewrite(std::uint64_t size) {
   return sync();
 }
 
+/// On recent kernels a read with RWF_NOWAIT starts to fetch the pages that it misses, so the cache is asked first.
+std::optional<std::size_t> PosixFile::read_cached(std::uint64_t position, char* into, std::size_t size) {
+  if (handle_.direct || size == 0 || !may_be_cached(handle_.fd, position, size)) return std::nullopt;
+  std::size_t read = 0;
+  while (read < size) {
+    const iovec rest{into + read, size - read};
+    const ssize_t got = preadv2(handle_.fd, &rest, 1, static_cast<off_t>(position + read), RWF_NOWAIT);
+    if (got < 0) return std::nullopt;
+    // Linux 5.9 and 5.10 also return 0 for a page that is not cached.
+    if (got == 0) return this->size() == position + read ? std::optional(read) : std::nullopt;
+    read += static_cast<std::size_t>(got);
+  }
+  return read;
+}
+
 void PosixFile::will_read(std::uint64_t position, std::uint64_t size) {
   (void)posix_fadvise(handle_.fd, static_cast<off_t>(position), static_cast<off_t>(size), POSIX_FADV_WILLNEED);
 }
@@ -140,6 +173,14 @@ bool PosixFile::async_write_alone(std::uint64_t position, std::string_view bytes
   return queue_->submit_alone(write_operation(position, bytes, std::move(done)));
 }
 
+void PosixFile::async_write_back(std::uint64_t position, std::uint64_t size, Done done) {
+  submit({.kind = FileOperation::Kind::kWriteBack,
+          .file = &handle_,
+          .position = position,
+          .size = size,
+          .done = std::move(done)});
+}
+
 void PosixFile::async_read(std::uint64_t position, char* into, std::size_t size, ReadDone done) {
   submit({.kind = FileOperation::Kind::kRead,
           .file = &handle_,
@@ -151,6 +192,10 @@ void PosixFile::async_read(std::uint64_t position, char* into, std::size_t size,
 
 void PosixFile::async_sync(Done done) {
   submit({.kind = FileOperation::Kind::kSync, .file = &handle_, .done = std::move(done)});
+}
+
+void PosixFile::async_sync_directory(Done done) {
+  submit({.kind = FileOperation::Kind::kSyncDirectory, .file = &handle_, .done = std::move(done)});
 }
 
 }  // namespace walrus::io

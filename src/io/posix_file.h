@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "io/file.h"
@@ -22,13 +23,17 @@ class PosixFile final : public File {
   Status truncate(std::uint64_t size) override;
   Result<std::uint64_t> size() override;
   Status prewrite(std::uint64_t size) override;
+  std::optional<std::size_t> read_cached(std::uint64_t position, char* into, std::size_t size) override;
   void will_read(std::uint64_t position, std::uint64_t size) override;
   void drop_cached(std::uint64_t position, std::uint64_t size) override;
 
   void async_write(std::uint64_t position, std::string_view bytes, Done done) override;
   bool async_write_alone(std::uint64_t position, std::string_view bytes, Done done) override;
+  void async_write_back(std::uint64_t position, std::uint64_t size, Done done) override;
   void async_read(std::uint64_t position, char* into, std::size_t size, ReadDone done) override;
   void async_sync(Done done) override;
+  /// REQUIRES: the descriptor is that of a directory.
+  void async_sync_directory(Done done);
 
  private:
   FileOperation write_operation(std::uint64_t position, std::string_view bytes, Done done);

@@ -3,6 +3,7 @@
 #include <boost/asio/buffer.hpp>
 #include <sys/eventfd.h>
 
+#include <array>
 #include <cerrno>
 #include <unistd.h>
 #include <utility>
@@ -14,6 +15,7 @@ namespace walrus::io {
 namespace {
 
 constexpr unsigned kSubmissionEntries = 256;
+constexpr unsigned kKernelThreads = 40;
 constexpr std::size_t kMaxInFlight = 2 * kSubmissionEntries;  // the kernel's default size of the completion queue
 
 }  // namespace
@@ -25,6 +27,10 @@ Result<std::unique_ptr<Uring>> Uring::open(AsioLoop& loop) {
   if (error == -EINVAL) error = io_uring_queue_init(kSubmissionEntries, &ring->ring, 0);
   if (error < 0) return fail(ErrorCode::kUnsupported, system_error(-error, "set up", "io_uring").detail);
   ring->open = true;
+  // Syncs and writes to the page cache block a thread of the kernel each. By default there are four for each core, and
+  // syncs that wait for one cannot share a commit of the file system's journal. Before Linux 5.15 the call fails.
+  std::array<unsigned, 2> workers{kKernelThreads, 0};
+  (void)io_uring_register_iowq_max_workers(&ring->ring, workers.data());
   const int event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   if (event_fd < 0) return fail(ErrorCode::kUnsupported, system_error(errno, "create", "eventfd").detail);
   error = io_uring_register_eventfd(&ring->ring, event_fd);
@@ -78,6 +84,12 @@ void Uring::start(FileOperation* operation) {
       break;
     case FileOperation::Kind::kSync:
       io_uring_prep_fsync(entry, operation->file->fd, IORING_FSYNC_DATASYNC);
+      break;
+    case FileOperation::Kind::kWriteBack:
+      io_uring_prep_sync_file_range(entry, operation->file->fd, size, position, kWriteBackFlags);
+      break;
+    case FileOperation::Kind::kSyncDirectory:
+      io_uring_prep_fsync(entry, operation->file->fd, 0);
       break;
   }
   io_uring_sqe_set_data(entry, operation);

@@ -44,6 +44,7 @@ class MemoryFile final : public io::File {
     (void)write(position, bytes);
     disk_.complete_soon(*loop_, {.done = std::move(done)});
   }
+  void async_write_back(std::uint64_t, std::uint64_t, io::Done done) override { async_sync(std::move(done)); }
   void async_read(std::uint64_t position, char* into, std::size_t size, io::ReadDone done) override {
     disk_.complete_soon(*loop_, {.done = std::move(done), .size = *read(position, into, size)});
   }

@@ -218,6 +218,18 @@ Status SimDisk::sync_directory(const std::string& path) {
   return tree_.sync_directory(path);
 }
 
+/// Takes effect at the call or at the completion, since a caller may rely on neither.
+void SimDisk::async_sync_directory(const std::string& path, Loop& loop, Done done) {
+  std::optional<Status> at_once;
+  if (random_.below(2) == 0) at_once = sync_directory(path);
+  complete_later([this, path, &loop, life = life_, at_once, done = std::move(done)]() mutable {
+    if (life->over) return;
+    loop.post([life, synced = at_once ? *at_once : sync_directory(path), done = std::move(done)]() mutable {
+      if (!life->over) done(std::move(synced));
+    });
+  });
+}
+
 Result<DiskSpace> SimDisk::space(const std::string& path) {
   WALRUS_TRY(begin(Operation::kOpen, path));
   if (!tree_.exists(path)) return fail(ErrorCode::kNotFound, path);

@@ -112,6 +112,7 @@ class SimDisk final : public Disk {
   Result<std::vector<std::string>> list(const std::string& path) override;
   Result<bool> exists(const std::string& path) override;
   Status sync_directory(const std::string& path) override;
+  void async_sync_directory(const std::string& path, Loop& loop, Done done) override;
   Result<DiskSpace> space(const std::string& path) override;
   Result<std::unique_ptr<DirectoryLock>> lock(const std::string& path) override;
   std::size_t max_open_files() const override { return max_open_files_; }

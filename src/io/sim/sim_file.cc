@@ -151,6 +151,14 @@ void SimFile::async_write(std::uint64_t position, std::string_view bytes, Done d
   disk_.complete_later(std::move(effect));
 }
 
+/// Only takes time: any dirty page may or may not survive a power cut, and a page that fails is reported by the sync.
+void SimFile::async_write_back(std::uint64_t /*position*/, std::uint64_t /*size*/, Done done) {
+  WALRUS_ASSERT(loop_ != nullptr);
+  disk_.complete_later([&loop = *loop_, state = state_, done = std::move(done)]() mutable {
+    finish_on(loop, state, [done = std::move(done)]() mutable { done({}); });
+  });
+}
+
 void SimFile::async_read(std::uint64_t position, char* into, std::size_t size, ReadDone done) {
   WALRUS_ASSERT(loop_ != nullptr);
   check_alignment(position, into, size);

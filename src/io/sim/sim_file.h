@@ -21,6 +21,7 @@ class SimFile final : public File {
   Status prewrite(std::uint64_t size) override;
 
   void async_write(std::uint64_t position, std::string_view bytes, Done done) override;
+  void async_write_back(std::uint64_t position, std::uint64_t size, Done done) override;
   void async_read(std::uint64_t position, char* into, std::size_t size, ReadDone done) override;
   void async_sync(Done done) override;
 

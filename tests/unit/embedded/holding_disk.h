@@ -125,6 +125,9 @@ class HoldingFile final : public io::File {
   void async_write(std::uint64_t position, std::string_view bytes, io::Done done) override {
     if (!held_.take(path_, bytes, loop_, done)) file_->async_write(position, bytes, std::move(done));
   }
+  void async_write_back(std::uint64_t position, std::uint64_t size, io::Done done) override {
+    file_->async_write_back(position, size, std::move(done));
+  }
   void async_read(std::uint64_t position, char* into, std::size_t size, io::ReadDone done) override {
     file_->async_read(position, into, size, std::move(done));
   }

@@ -50,6 +50,9 @@ class RecordingFile final : public io::File {
     const std::uint64_t operation = begin_write(position, bytes);
     return file_->async_write_alone(position, bytes, recorded(Kind::kWriteDone, operation, std::move(done)));
   }
+  void async_write_back(std::uint64_t position, std::uint64_t size, io::Done done) override {
+    file_->async_write_back(position, size, std::move(done));
+  }
   void async_read(std::uint64_t position, char* into, std::size_t size, io::ReadDone done) override {
     file_->async_read(position, into, size, std::move(done));
   }

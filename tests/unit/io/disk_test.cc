@@ -313,6 +313,25 @@ TEST_P(DiskTest, ManyOperationsMayBeInFlightAtOnce) {
   for (std::size_t i = 0; i < kBlocks; ++i) ASSERT_EQ(all.substr(i * 64, 64), blocks[i]);
 }
 
+TEST_P(DiskTest, WriteBackAndTheSyncOfADirectoryEndOnTheLoop) {
+  auto file = open("f", {.mode = Mode::kCreate});
+  ASSERT_TRUE(file->write(0, "dirty"));
+  auto other = open("f", {.mode = Mode::kReadWrite, .direct = true});
+  std::vector<Status> results;
+  const auto note = [&](Status status) { results.push_back(std::move(status)); };
+  on_loop([&] {
+    other->async_write_back(0, 5, note);
+    disk().async_sync_directory(path(""), *under_test_->loop(), note);
+    disk().async_sync_directory(path("missing"), *under_test_->loop(), note);
+    EXPECT_TRUE(results.empty());
+  });
+  ASSERT_TRUE(run_until([&] { return results.size() == 3; }));
+  std::erase_if(results, [](const Status& status) { return status.has_value(); });
+  ASSERT_EQ(results.size(), 1U);
+  EXPECT_EQ(results.front().error().code, ErrorCode::kNotFound);
+  EXPECT_EQ(content("f"), "dirty");
+}
+
 TEST_P(DiskTest, AWriteMayStartTheNextFromItsCallback) {
   auto file = open("f", {.mode = Mode::kCreate, .direct_sync = true});
   AlignedMemory block(kBlock, 'z');

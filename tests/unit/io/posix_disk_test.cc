@@ -41,6 +41,17 @@ class PosixDiskTest : public testing::Test {
   std::filesystem::path directory_;
 };
 
+TEST_F(PosixDiskTest, AReadFromThePageCacheHasTheFilesBytesOrNothing) {
+  PosixDisk disk;
+  const auto file = disk.open(path("f"), {.mode = Mode::kCreate}, nullptr).value();
+  ASSERT_TRUE(file->write(0, "just written"));
+  std::string into(100, '?');
+  const auto cached = file->read_cached(5, into.data(), into.size());
+  if (!cached) GTEST_SKIP() << "this file system cannot read without waiting";
+  EXPECT_EQ(into.substr(0, *cached), "written");
+  EXPECT_FALSE(disk.open(path("f"), {.direct = true}, nullptr).value()->read_cached(0, into.data(), 1));
+}
+
 TEST_F(PosixDiskTest, UsesIoUringWhereTheKernelHasItAndTheOptionAllowsIt) {
   AsioLoop loop("rings");
   {

@@ -46,6 +46,7 @@ class NullFile final : public io::File {
   Result<std::uint64_t> size() override { return 0; }
   Status prewrite(std::uint64_t) override { return {}; }
   void async_write(std::uint64_t, std::string_view, io::Done done) override { finish(std::move(done)); }
+  void async_write_back(std::uint64_t, std::uint64_t, io::Done done) override { finish(std::move(done)); }
   void async_read(std::uint64_t, char*, std::size_t, io::ReadDone done) override { done(0); }
   void async_sync(io::Done done) override { finish(std::move(done)); }
 

@@ -1,0 +1,85 @@
+#include "io/disk_rates.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace walrus::io {
+namespace {
+
+/// The rest is for the file system's own writes, which are not counted.
+constexpr double kUsableShare = 0.95;
+/// Unused time that may be made up for. Timers are late, and without it the rates would not be reached.
+constexpr Duration kMaxCredit = std::chrono::milliseconds(2);
+/// What the writers take beyond the rates is held against the other classes for no longer than this.
+constexpr Duration kMaxDebt = std::chrono::milliseconds(50);
+constexpr int kMinShareDivisor = 8;
+
+/// Long enough that a volume's credit for bursts adds little to a sample.
+constexpr Duration kThroughputSample = std::chrono::milliseconds(200);
+constexpr Duration kPeakPeriod = std::chrono::minutes(5);
+/// With smaller requests a volume runs out of operations before it runs out of bandwidth.
+constexpr std::uint64_t kLargeRequestBytes = 24 << 10;
+/// Writing each record once in place of twice gains nothing if the disk's throughput falls by half. The first sample
+/// is a little too high, by the credit for bursts.
+constexpr std::uint64_t kCollapsedPercent = 48;
+constexpr Duration kPauseAfterCollapse = std::chrono::seconds(5);
+
+Duration time_for(std::uint64_t amount, std::uint64_t per_second) {
+  if (per_second == 0) return Duration(0);
+  constexpr double kMaxSeconds = 1e6;  // far below the overflow of a Duration
+  const double seconds = static_cast<double>(amount) / (kUsableShare * static_cast<double>(per_second));
+  return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(std::min(seconds, kMaxSeconds)));
+}
+
+}  // namespace
+
+void StatedRates::advance(DiskCost total, TimePoint now) {
+  const auto pay = [&](TimePoint& paid_at, Duration time) {
+    paid_at = std::min(std::max(paid_at, advanced_at_ - kMaxCredit) + time, std::max(now + kMaxDebt, starves_at_));
+  };
+  pay(bytes_paid_at_, time_for(total.bytes - charged_.bytes, bytes_per_second_));
+  pay(operations_paid_at_, time_for(total.operations - charged_.operations, operations_per_second_));
+  charged_ = total;
+  advanced_at_ = now;
+}
+
+void StatedRates::on_turn(DiskCost cost, TimePoint now) {
+  starves_at_ = now + kMinShareDivisor * std::max(time_for(cost.bytes, bytes_per_second_),
+                                                  time_for(cost.operations, operations_per_second_));
+}
+
+TimePoint StatedRates::next_turn() const {
+  return std::min(std::max(bytes_paid_at_, operations_paid_at_), starves_at_);
+}
+
+void Throughput::observe(DiskCost total, bool writers_queue, TimePoint now) {
+  queueing_majority_ += writers_queue ? 1 : -1;
+  if (now - sample_began_ < kThroughputSample) return;
+  if (now - period_began_ >= kPeakPeriod) {
+    peak_of_previous_period_ = peak_of_period_;
+    peak_of_period_ = 0;
+    period_began_ = now;
+  }
+  const double seconds = std::chrono::duration<double>(now - sample_began_).count();
+  const std::uint64_t bytes = total.bytes - before_sample_.bytes;
+  bytes_per_second_ = static_cast<std::uint64_t>(static_cast<double>(bytes) / seconds);
+  peak_of_period_ = std::max(peak_of_period_, bytes_per_second_);
+  const bool has_large_requests = bytes >= kLargeRequestBytes * (total.operations - before_sample_.operations);
+  const bool had_pause = now - sample_began_ >= 2 * kThroughputSample;
+  judge_saturation(queueing_majority_ > 0 && has_large_requests && !had_pause, now);
+  sample_began_ = now;
+  before_sample_ = total;
+  queueing_majority_ = 0;
+}
+
+void Throughput::judge_saturation(bool has_queue, TimePoint now) {
+  if (!is_saturated_) rate_at_saturation_ = bytes_per_second_;
+  const bool is_low = has_queue && bytes_per_second_ < rate_at_saturation_ / 100 * kCollapsedPercent;
+  if (std::exchange(was_low_, is_low) && is_low) unsaturated_until_ = now + kPauseAfterCollapse;
+  is_saturated_ = has_queue && now >= unsaturated_until_;
+}
+
+std::uint64_t Throughput::peak_bytes_per_second() const { return std::max(peak_of_period_, peak_of_previous_period_); }
+
+}  // namespace walrus::io

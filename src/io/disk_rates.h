@@ -1,0 +1,68 @@
+// The rates of a disk: the limits that an operator has stated, and the throughput that it was seen to deliver.
+//
+// Pure; one thread at a time.
+#pragma once
+
+#include <cstdint>
+
+#include "io/disk_class.h"
+#include "io/loop.h"
+
+namespace walrus::io {
+
+/// Keeps the requests that can wait a little below the stated limits, after what the writers have taken.
+class StatedRates {
+ public:
+  /// 0: no limit is stated.
+  StatedRates(std::uint64_t bytes_per_second, std::uint64_t operations_per_second)
+      : bytes_per_second_(bytes_per_second), operations_per_second_(operations_per_second) {}
+
+  /// `total` is the cost of all requests that have started so far, of every class.
+  void advance(DiskCost total, TimePoint now);
+  /// A request that can wait has started.
+  void on_turn(DiskCost cost, TimePoint now);
+  /// When the next one may start. Such requests get an eighth of the rates even if the writers want all.
+  TimePoint next_turn() const;
+
+ private:
+  const std::uint64_t bytes_per_second_;
+  const std::uint64_t operations_per_second_;
+  DiskCost charged_;
+  TimePoint advanced_at_{};
+  TimePoint bytes_paid_at_{};
+  TimePoint operations_paid_at_{};
+  TimePoint starves_at_{};
+};
+
+/// Samples a disk's throughput, and whether its bandwidth is what limits the writers.
+class Throughput {
+ public:
+  /// `total` is the cost of all that the disk has done so far. `writers_queue`: the writers have more in flight than
+  /// it serves at once.
+  void observe(DiskCost total, bool writers_queue, TimePoint now);
+
+  /// Of the last sample.
+  std::uint64_t bytes_per_second() const { return bytes_per_second_; }
+  /// In the last sample the writers mostly queued, and with large requests. False for a while if the throughput has
+  /// collapsed since then: what the store does about saturation has cost more than it saves.
+  bool is_saturated() const { return is_saturated_; }
+  /// The highest rate of the last few minutes.
+  std::uint64_t peak_bytes_per_second() const;
+
+ private:
+  void judge_saturation(bool has_queue, TimePoint now);
+
+  TimePoint sample_began_{};
+  DiskCost before_sample_;
+  std::int64_t queueing_majority_ = 0;  // the sample's observations with `writers_queue`, minus the others
+  std::uint64_t bytes_per_second_ = 0;
+  bool is_saturated_ = false;
+  bool was_low_ = false;  // the last sample was far below rate_at_saturation_
+  std::uint64_t rate_at_saturation_ = 0;
+  TimePoint unsaturated_until_{};
+  TimePoint period_began_{};
+  std::uint64_t peak_of_period_ = 0;
+  std::uint64_t peak_of_previous_period_ = 0;
+};
+
+}  // namespace walrus::io
