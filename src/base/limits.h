@@ -105,6 +105,8 @@ inline constexpr std::size_t kWalPrewriteChunkBytes = 1 * kMiB;   ///< zeros wri
 inline constexpr std::size_t kWalPrewriteAheadBytes = 16 * kMiB;  ///< max zeros written ahead of a busy WAL
 inline constexpr std::size_t kWalPrewriteStepBytes = 4 * kMiB;    ///< one write of zeros, at most
 inline constexpr std::size_t kWalBypassBytes = 512 * kKiB;        ///< from this size on a batch bypasses the WAL
+/// Replaces kWalBypassBytes while the disk's bandwidth limits the writers, and counts all batches that wait together.
+inline constexpr std::size_t kSaturatedBypassBytes = 128 * kKiB;
 /// Approximate max bytes of a segment that bypass the WAL and wait for one sync.
 inline constexpr std::size_t kWalBypassRunBytes = 4 * kMiB;
 inline constexpr std::size_t kWalBypassMaxFlushes = 256;  ///< with more writes and syncs queued, nothing bypasses
@@ -136,11 +138,7 @@ inline constexpr auto kReadAheadReservation = 250ms;  ///< how long a chunk that
 /// With at least this number of small files or directories, a stop and a recovery sync them together.
 inline constexpr std::size_t kMinSyncedTogether = 256;
 inline constexpr std::size_t kSegmentFlushesInFlight = 16;  ///< segments written and synced at a time, per shard
-/// Directories that the loop syncs in a row before a WAL file is released. Each is a flush of the disk, so a
-/// pause follows.
-inline constexpr std::size_t kDirectorySyncsAtOnce = 16;
-inline constexpr std::chrono::milliseconds kDirectorySyncPause{1};
-inline constexpr std::size_t kOpenSegmentFiles = 512;  ///< file handles kept open, per shard
+inline constexpr std::size_t kOpenSegmentFiles = 512;       ///< file handles kept open, per shard
 inline constexpr std::size_t kIndexIntervalBytes = 64 * kKiB;
 inline constexpr std::size_t kMaxBatchBytes = 1 * kMiB;     ///< target of a batch made of single PUTs
 inline constexpr std::size_t kCopiedBatchBytes = 2 * kKiB;  ///< smaller batches are copied, which saves an allocation
@@ -302,17 +300,15 @@ inline constexpr std::uint64_t kFullBelowBytes = 8 * kMiB;
 inline constexpr std::uint64_t kFullBelowInodes = 16;
 
 // Repair.
-inline constexpr std::size_t kRepairChunkBytes = 1 * kMiB;         ///< copied or verified at a time
-inline constexpr std::size_t kRepairCopiesInFlight = 2;            ///< per shard
-inline constexpr std::uint64_t kRepairBytesPerSecond = 64 * kMiB;  ///< rate at which a shard copies from other nodes
-inline constexpr std::size_t kRepairSegmentsPerTick = 2'000;       ///< checked in each kRepairInterval
+inline constexpr std::size_t kRepairChunkBytes = 1 * kMiB;    ///< copied or verified at a time
+inline constexpr std::size_t kRepairCopiesInFlight = 2;       ///< per shard
+inline constexpr std::size_t kRepairSegmentsPerTick = 2'000;  ///< checked in each kRepairInterval
 inline constexpr auto kRepairInterval = 100ms;
 inline constexpr auto kRepairGrace = 30s;  ///< how long a node may be down before its replicas are rebuilt elsewhere
 inline constexpr auto kRestartWait = 30s;  ///< how long a restarted node waits for others that may have later writes
 inline constexpr auto kRepairTurn = 60s;   ///< how long one node tries to restore a replica before the next one does
-inline constexpr auto kRepairRetryDelay = 5s;                    ///< between two attempts to copy a segment
-inline constexpr std::uint64_t kScrubBytesPerSecond = 8 * kMiB;  ///< rate at which a shard reads to find damage
-inline constexpr auto kScrubInterval = 24h * 7;                  ///< default of --scrub-interval-s
+inline constexpr auto kRepairRetryDelay = 5s;    ///< between two attempts to copy a segment
+inline constexpr auto kScrubInterval = 24h * 7;  ///< default of --scrub-interval-s
 
 // Retention and compaction.
 /// Retention deletes whole segments. With this many in a partition, it exceeds its bound by at most a quarter.
@@ -324,7 +320,7 @@ inline constexpr std::size_t kSmallKeyMapBytes = 1 * kMiB;      ///< each pass m
 inline constexpr std::size_t kPassesInFlight = 4;               ///< per shard
 inline constexpr std::size_t kMaxAssignedPasses = 32;           ///< per node, running or waiting
 inline constexpr std::size_t kCleanerReadBytes = 256 * kKiB;
-inline constexpr std::size_t kCleanerStepBytes = 32 * kKiB;  ///< bytes cleaned before the loop serves clients again
+inline constexpr std::size_t kCleanerStepBytes = 64 * kKiB;  ///< bytes cleaned before the loop serves clients again
 inline constexpr std::uint64_t kCleanedSegmentBytes = 128 * kMiB;  ///< segments are merged up to this size
 inline constexpr std::size_t kMaxTombstoneCheckpoints = 16;        ///< per partition
 

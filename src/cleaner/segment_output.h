@@ -1,4 +1,4 @@
-// Writes one cleaned segment to this node's store, through the write-ahead log as any other, and verifies it.
+// Writes one cleaned segment to this node's store, and verifies it. A large one bypasses the write-ahead log.
 //
 // Failure: the store's error; kDiskFull once the space that is kept for compaction is used up. What was written stays
 // until the metadata has given up its id (controller/deletion/file_deletion.h). Loop thread only.
@@ -18,7 +18,7 @@ class SegmentOutput {
         epoch_(first_input.epoch),
         content_{.key = key, .base = first_input.base, .end = first_input.base} {}
 
-  /// Waits for the disk often, so that writers never queue behind much of the cleaner's output.
+  /// Gathers batches, and waits for the disk while it is more than a few of them behind.
   io::Flow<Status> append(storage::Batches batches);
   /// Afterwards the segment is durable, was read back, and is sealed.
   io::Flow<Status> complete();
@@ -29,14 +29,15 @@ class SegmentOutput {
 
  private:
   Result<storage::Segment*> segment() const { return context_.store.open_segment(content_.key, content_.base); }
+  io::Flow<Status> write_gathered(std::uint64_t max_backlog_bytes);
   Status append_now(const SharedBytes& batch);
-  io::Flow<Status> sync();
 
   const CleanerContext& context_;
   const Epoch epoch_;
   replication::SealedSegment content_;
   std::uint64_t bytes_ = 0;
-  std::uint64_t synced_bytes_ = 0;
+  storage::Batches gathered_;
+  std::uint64_t gathered_bytes_ = 0;
   std::int64_t latest_ms_ = 0;
 };
 

@@ -12,6 +12,7 @@
 #include "embedded/engine.h"
 #include "embedded/engine_call.h"
 #include "embedded/stored_catalog.h"
+#include "io/disk_scheduler.h"
 #include "io/posix_disk.h"
 #include "storage/layout.h"
 #include "storage/volume.h"
@@ -25,6 +26,7 @@ storage::EngineOptions engine_options(const store::Options& options, const Store
   engine.loop_writes = storage::LoopWrites::kSmall;
   engine.fenced = false;
   engine.max_segment_files = storage::share_of_open_files(*environment.disk, options.shards);
+  engine.scheduler = std::make_shared<io::DiskScheduler>();
   engine.volume = std::make_shared<storage::Volume>(*environment.disk, options.directory + "/" + options.name_space,
                                                     limits::kStoreReserveBytes);
   return engine;

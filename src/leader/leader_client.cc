@@ -226,16 +226,17 @@ void LeaderClient::state(const metadata::PartitionInfo& partition, StateDone don
 }
 
 void LeaderClient::read(const metadata::PartitionInfo& partition, Offset from, std::size_t max_bytes,
-                        Isolation isolation, TailReadDone done) {
+                        Isolation isolation, TailReadDone done, io::DiskClass disk_class) {
   ask<peer::Fetch>(
       partition, peer::FETCH, std::move(done),
       [&](PartitionLeader& leader, TailReadDone read) {
-        leader.reads().read(from, max_bytes, isolation, std::move(read));
+        leader.reads().read(from, max_bytes, isolation, std::move(read), disk_class);
       },
       [&](peer::Fetch& request) {
         request.set_from(from.value());
         request.set_read_committed(isolation == Isolation::kReadCommitted);
         request.set_max_bytes(static_cast<std::uint32_t>(max_bytes));
+        request.set_background(disk_class != io::DiskClass::kReads);
       },
       tail_from);
 }

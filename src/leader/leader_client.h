@@ -60,7 +60,7 @@ class LeaderClient {
             cursors::TakeDone done);
   void state(const metadata::PartitionInfo& partition, StateDone done);  ///< with this node's view
   void read(const metadata::PartitionInfo& partition, Offset from, std::size_t max_bytes, Isolation isolation,
-            TailReadDone done);
+            TailReadDone done, io::DiskClass disk_class = io::DiskClass::kReads);
   void await_end(const metadata::PartitionInfo& partition, Isolation isolation, Offset beyond, io::Duration max_wait,
                  WatermarksDone done);
   void find_end(const metadata::PartitionInfo& partition, Isolation isolation, storage::OffsetDone done);

@@ -135,26 +135,30 @@ void LeaderReads::state(OpenStateDone done) {
   });
 }
 
-void LeaderReads::read(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done) {
+void LeaderReads::read(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done,
+                       io::DiskClass disk_class) {
   if (from < leader_.base()) return done(fail(ErrorCode::kNotLeader, "an earlier segment holds it"));
   if (Status served = serves(isolation); !served) return done(fail(served.error()));
   if (owner_.missing_records() && from > leader_.high_watermark()) {
     return done(fail(*owner_.missing_records()));  // not out of range
   }
-  if (from < watermarks().readable_end(isolation)) return read_up_to_end(from, max_bytes, isolation, std::move(done));
-  when_confirmed(std::move(done), [this, from, max_bytes, isolation](TailReadDone respond) {
-    read_up_to_end(from, max_bytes, isolation, std::move(respond));
+  if (from < watermarks().readable_end(isolation)) {
+    return read_up_to_end(from, max_bytes, isolation, std::move(done), disk_class);
+  }
+  when_confirmed(std::move(done), [this, from, max_bytes, isolation, disk_class](TailReadDone respond) {
+    read_up_to_end(from, max_bytes, isolation, std::move(respond), disk_class);
   });
 }
 
-void LeaderReads::read_up_to_end(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done) {
+void LeaderReads::read_up_to_end(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done,
+                                 io::DiskClass disk_class) {
   const Watermarks marks = watermarks();
   if (from >= marks.readable_end(isolation)) return done(TailRead::of({}, marks));
-  segment_.read(from, marks.readable_end(isolation), max_bytes,
-                [marks, done = std::move(done)](Result<storage::Batches> batches) mutable {
-                  if (!batches) return done(fail(batches.error()));
-                  done(TailRead::of(std::move(*batches), marks));
-                });
+  segment_.read_for({.disk_class = disk_class}, from, marks.readable_end(isolation), max_bytes,
+                    [marks, done = std::move(done)](Result<storage::Batches> batches) mutable {
+                      if (!batches) return done(fail(batches.error()));
+                      done(TailRead::of(std::move(*batches), marks));
+                    });
 }
 
 void LeaderReads::await_end(Isolation isolation, Offset beyond, io::Duration max_wait, WatermarksDone done) {

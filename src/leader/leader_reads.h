@@ -46,7 +46,8 @@ class LeaderReads {
   /// A call to one of the partition's groups; see Group. Changes that go through Raft need no confirmation.
   void group(cursors::GroupCall call, cursors::GroupDone done);
   /// Batches of the open segment from `from` up to the readable end. Only an empty result needs confirmation.
-  void read(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done);
+  void read(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done,
+            io::DiskClass disk_class = io::DiskClass::kReads);
   /// `done` runs once the readable end is past `beyond`, or after `max_wait`, without confirmation. kNotLeader if the
   /// leader ends before.
   void await_end(Isolation isolation, Offset beyond, io::Duration max_wait, WatermarksDone done);
@@ -78,7 +79,8 @@ class LeaderReads {
   void change_group(const cursors::GroupCall& call, cursors::GroupDone done);
   /// Runs `then(done)` once a quorum has confirmed that the leader still exists and leads. Else `done` gets the error.
   void when_confirmed(auto done, auto then);
-  void read_up_to_end(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done);
+  void read_up_to_end(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done,
+                      io::DiskClass disk_class);
 
   const PartitionLeader& owner_;
   const LeaderContext& context_;

@@ -174,6 +174,7 @@ void PeerService::fetch(const io::Message& message, io::Reply reply) {
   if (segment == nullptr) return reply(fail(ErrorCode::kNotFound, "no such segment"));
   const Offset from(request->from());
   const std::size_t max_bytes = std::min<std::size_t>(request->max_bytes(), kMaxFetchBytes);
+  const io::DiskClass disk_class = request->background() ? io::DiskClass::kRepair : io::DiskClass::kReads;
   if (segment->sealed() && from >= segment->end) return reply(fail(ErrorCode::kNotLeader, "a later segment holds it"));
   if (segment->sealed()) {
     // A caller that takes the segment for open relies on these watermarks.
@@ -187,14 +188,16 @@ void PeerService::fetch(const io::Message& message, io::Reply reply) {
     }
     const auto make_message = [marks](const storage::Batches& read) { return batches_message(read, marks); };
     return reader_.read_local(partition->id, *segment, from, max_bytes,
-                              replying<storage::Batches>(std::move(reply), make_message), request->uncached());
+                              replying<storage::Batches>(std::move(reply), make_message),
+                              {disk_class, request->uncached()});
   }
   auto leader = leaders_.find(*partition);
   if (!leader) return reply(fail(leader.error()));
-  (*leader)->reads().read(from, max_bytes, isolation_of(*request),
-                          replying<TailRead>(std::move(reply), [](const TailRead& read) {
-                            return batches_message(read.batches, read.watermarks());
-                          }));
+  (*leader)->reads().read(
+      from, max_bytes, isolation_of(*request),
+      replying<TailRead>(std::move(reply),
+                         [](const TailRead& read) { return batches_message(read.batches, read.watermarks()); }),
+      disk_class);
 }
 
 void PeerService::locate(const io::Message& message, io::Reply reply) {

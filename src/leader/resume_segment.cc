@@ -49,6 +49,7 @@ Result<ResumedSegment> resume_segment(const LeaderContext& context, const metada
     return fail(ErrorCode::kNotLeader, "the disk of the segment's leader was replaced");
   }
   const auto opened = context.store.open_segment({partition.id, last.id}, last.base);
+  if (opened) (*opened)->expect_readers();
   ResumeFacts facts = resume_facts(context, partition, opened);
   facts.from_before = from_before;
   const auto seal = [&](SealRequests::Recoverer recoverer, std::string_view why) {

@@ -58,7 +58,11 @@ Node::Node(Options options, io::Loop& loop, io::Disk& disk, io::Transport& trans
       transport_(transport),
       survey_(loop, options_.shards, std::bind_front(&Node::ask_for_problems, this)) {
   options_.leader.disk_lags = std::make_shared<std::atomic<bool>>(false);
-  options_.engine.volume = std::make_shared<storage::Volume>(disk, options_.directory, options_.disk_reserve_bytes);
+  options_.engine.volume =
+      std::make_shared<storage::Volume>(disk, options_.directory, options_.disk_reserve_bytes, options_.wal_volume);
+  options_.engine.scheduler = std::make_shared<io::DiskScheduler>(options_.disk);
+  if (!options_.wal_volume.empty()) options_.engine.wal_scheduler = std::make_shared<io::DiskScheduler>();
+  raft_disk_.emplace(disk, options_.engine.scheduler, io::DiskClass::kRaft);
 }
 
 Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Disk& disk, io::Transport& transport,
@@ -81,7 +85,8 @@ Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Di
   cluster.quarantine = storage::layout::quarantine_directory(self->options_.directory);
   cluster.restart_wait = self->options_.restart_wait;
   const bool may_join = !cluster.join.empty();
-  WALRUS_ASSIGN(self->metadata_, metadata::MetadataService::open(loop, disk, transport, std::move(cluster)));
+  WALRUS_ASSIGN(self->metadata_,
+                metadata::MetadataService::open(loop, *self->raft_disk_, transport, std::move(cluster)));
   WALRUS_TRY(self->find_unknown_segments(may_join));
   metadata::MetadataService& metadata = *self->metadata_;
   if (self->stored_view_) stop_waiting_for_down_nodes(*self->stored_view_, metadata);
@@ -93,8 +98,8 @@ Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Di
       self->options_.leader.restart_grace);
   self->under_replicated_.emplace(self->under_replicated_parts());
   transport.set_handler(std::bind_front(&Node::on_message, self.get()));
-  self->scrub_.emplace(NodeScrub::Parts{loop, disk, metadata, self->repair_counters_, self->options_.directory,
-                                        self->options_.scrub_interval,
+  self->scrub_.emplace(NodeScrub::Parts{loop, disk, self->options_.engine.scheduler, metadata, self->repair_counters_,
+                                        self->options_.directory, self->options_.scrub_interval,
                                         [node = self.get()] { return node->on_each_shard(&Shard::scrub); },
                                         [node = self.get()] { return node->rewrite_small_files(); }});
 
@@ -225,7 +230,13 @@ void Node::add_own_problems(const PartitionCount& led, Problems& problems) const
   };
   const metadata::ViewPtr now = view();
   const metadata::NodeInfo* self = now->find_node(id());
-  if (const auto left = volume().left_after(kSpaceForWriters); !left) {
+  if (const Status wal_space = volume().check_wal_volume(); !wal_space) {
+    const std::string& refusal = wal_space.error().detail;
+    constexpr std::string_view kAdvice =
+        "Remove other files from that volume, or make it larger. Deleting topics frees nothing there.";
+    problems.add({ProblemKind::kDiskFull, refusal.substr(0, refusal.rfind(';')), std::string(kAdvice)});
+    stops_writes("the volume of the leader's write-ahead log is full", kAdvice);
+  } else if (const auto left = volume().left_after(kSpaceForWriters); !left) {
     const std::string& refusal = left.error().detail;  // ends in a short advice of its own
     problems.add({ProblemKind::kDiskFull, "its disk is full: " + refusal.substr(0, refusal.rfind(';')),
                   std::string(metadata::kFullDiskAdvice)});

@@ -23,6 +23,7 @@
 #include "consumer_groups/coordinator.h"
 #include "controller/controller.h"
 #include "controller/repair/repair.h"
+#include "io/charged_disk.h"
 #include "io/flow.h"
 #include "metadata/service/metadata_service.h"
 #include "metadata/state/nodes/health.h"
@@ -86,6 +87,9 @@ class Node {
   controller::Controller& controller() const { return *controller_; }
   backup::NodeBackup* backup() const { return backup_.get(); }         ///< null without a bucket
   storage::Volume& volume() const { return *options_.engine.volume; }  ///< any thread
+  const io::DiskScheduler& disk_scheduler() const { return *options_.engine.scheduler; }
+  /// Null unless the WALs are on a volume of their own.
+  const io::DiskScheduler* wal_scheduler() const { return options_.engine.wal_scheduler.get(); }
   const storage::RecoveryReport& recovery() const { return recovery_; }
   const broker::ShardDirectory& brokers() const { return brokers_; }
   const controller::RepairCounters& repair_counters() const { return repair_counters_; }
@@ -117,6 +121,7 @@ class Node {
   Options options_;
   io::Loop& loop_;
   io::Disk& disk_;
+  std::optional<io::ChargedDisk> raft_disk_;
   io::Transport& transport_;
   io::Transport::Handler other_calls_;
   storage::RecoveryReport recovery_;

@@ -149,20 +149,20 @@ io::Flow<std::vector<Error>> NodeScrub::find_errors() {
 }
 
 io::Flow<Status> NodeScrub::read_from_disk(std::string path, std::function<void(std::string_view)> visit) {
-  WALRUS_CO_ASSIGN(const std::shared_ptr<io::File> file, parts_.disk.open(path, {}, &parts_.loop));
+  WALRUS_CO_ASSIGN(const std::shared_ptr<io::File> file, parts_.disk.open(path, {.no_read_ahead = true}, &parts_.loop));
   WALRUS_CO_ASSIGN(const std::uint64_t size, file->size());
   const auto piece = std::make_shared<std::string>(std::min<std::uint64_t>(size, limits::kRepairChunkBytes), '\0');
   for (std::uint64_t at = 0; at < size; at += piece->size()) {
     file->drop_cached(at, limits::kRepairChunkBytes);
     // The callback shares ownership of the file and the buffer, since the flow may be cancelled.
     const auto read = co_await io::completion<Result<std::size_t>>([&](auto done) {
-      file->async_read(at, piece->data(), piece->size(),
-                       [file, piece, done](Result<std::size_t> bytes) { done(std::move(bytes)); });
+      queue_.read(io::DiskClass::kScrub, *file, at, piece->data(), piece->size(),
+                  [file, piece, done](Result<std::size_t> bytes) { done(std::move(bytes)); });
     });
     if (!read) co_return fail(read.error());
     visit(std::string_view(*piece).substr(0, *read));
     parts_.counters.scrubbed_bytes += *read;
-    co_await io::delay(parts_.loop, limit_.charge(*read, parts_.loop.now()));
+    co_await io::delay(parts_.loop, io::Duration(0));
   }
   co_return Status();
 }

@@ -10,14 +10,15 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "base/problems.h"
 #include "controller/repair/repair_counters.h"
+#include "io/disk_queue.h"
 #include "io/flow.h"
-#include "io/rate_limit.h"
 #include "metadata/service/metadata_service.h"
 #include "storage/small_files.h"
 
@@ -29,6 +30,7 @@ class NodeScrub {
   struct Parts {
     io::Loop& loop;
     io::Disk& disk;
+    std::shared_ptr<io::DiskScheduler> scheduler;
     metadata::MetadataService& metadata;
     controller::RepairCounters& counters;
     std::string directory;
@@ -63,7 +65,7 @@ class NodeScrub {
   io::Flow<> recheck_while_damaged();
 
   const Parts parts_;
-  io::RateLimit limit_{limits::kScrubBytesPerSecond};
+  io::DiskQueue queue_{parts_.loop, parts_.scheduler};
   std::vector<storage::SmallFile> expected_;  // files that were seen earlier, and that a start needs
   std::set<std::string> damage_;
   bool small_file_is_damaged_ = false;

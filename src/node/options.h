@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/limits.h"
+#include "io/disk_scheduler.h"
 #include "kafka/api.h"
 #include "leader/options.h"
 #include "storage/options.h"
@@ -15,12 +16,15 @@ namespace walrus::node {
 
 struct Options {
   std::string directory;
+  /// Where the shards' WALs are, if that is on another volume. The links to them are in `directory` already.
+  std::string wal_volume = {};
   std::uint32_t shards = 1;
   /// Names the node and its disk. The node fills in what differs between shards, and what it finds at its start.
   leader::LeaderOptions leader;
   storage::EngineOptions engine;         ///< completed by the node, as `leader` is
   kafka::Options kafka = {};             ///< completed by the node; of topic_defaults only max_message_bytes counts
   std::uint64_t disk_reserve_bytes = 0;  ///< as for storage::Volume::set_reserve()
+  io::DiskSchedulerOptions disk = {};    ///< for the volume of `directory`
   io::Duration restart_wait = limits::kRestartWait;
   io::Duration scrub_interval = limits::kScrubInterval;
   std::size_t cleaner_map_bytes = limits::kKeyMapBytes;

@@ -100,10 +100,7 @@ void Shard::open_background_work() {
                                 .owns = owns,
                                 .on_leftover = [this](PartitionId partition) { file_deletion_->check(partition); },
                                 .read_bucket = read_bucket},
-      controller::RepairOptions{.self = self,
-                                .grace = options.leader.restart_grace,
-                                .bytes_per_second = limits::kRepairBytesPerSecond,
-                                .free_bytes = free_bytes},
+      controller::RepairOptions{.self = self, .grace = options.leader.restart_grace, .free_bytes = free_bytes},
       node_.repair_counters_);
   scrubber_.emplace(
       controller::Scrubber::Shard{
@@ -116,7 +113,7 @@ void Shard::open_background_work() {
           .on_quarantined = [this](storage::SegmentKey key) { repair_->note_damaged(key); },
           .replace_from_bucket = std::bind_front(&controller::Repair::replace_from_bucket, &*repair_),
           .marks = {node_.disk_, options.directory}},
-      controller::ScrubOptions{.self = self, .bytes_per_second = limits::kScrubBytesPerSecond}, node_.repair_counters_);
+      controller::ScrubOptions{.self = self}, node_.repair_counters_);
   const controller::SurplusCheck surplus_check{loop, transport, metadata, *store_, broker_->replicas(), self};
   file_deletion_.emplace(
       controller::DeletionContext{.loop = loop,

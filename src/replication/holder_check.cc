@@ -25,20 +25,17 @@ bool are_whole_from(const storage::Batches& batches, Offset next) {
 }  // namespace
 
 io::Flow<Status> check_source(io::Loop& loop, SealedSegment segment, SegmentSource source) {
-  io::RateLimit limit(limits::kRepairBytesPerSecond);
   std::uint64_t hash = 0;
   for (Offset next = segment.base; next < segment.end;) {
     WALRUS_CO_ASSIGN(const auto batches, co_await source(next));
     if (batches.empty()) co_return fail(ErrorCode::kCorrupt);
-    std::size_t bytes = 0;
     for (const SharedBytes& batch : batches) {
       WALRUS_CO_ASSIGN(const auto header, storage::check_batch(batch.view()));
       if (header.base_offset != next) co_return fail(ErrorCode::kCorrupt);
       hash = storage::extend_hash(hash, header);
       next = header.end_offset();
-      bytes += header.size;
     }
-    co_await io::delay(loop, limit.charge(bytes, loop.now()));
+    co_await io::delay(loop, io::Duration(0));
   }
   co_return segment.hash == 0 || hash == segment.hash ? Status() : fail(ErrorCode::kCorrupt);
 }
@@ -52,6 +49,7 @@ io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, N
   request.set_max_bytes(limits::kRepairChunkBytes);
   request.set_version(version);
   request.set_uncached(uncached);
+  request.set_background(true);
   const auto reply =
       co_await io::await_reply(transport, holder, io::make_message(peer::FETCH, request), limits::kCallTimeout);
   co_return reply ? split_batches(reply->body) : fail(reply.error());
@@ -66,8 +64,7 @@ io::Flow<Offset> mend_from_holders(HolderCheck check, storage::ShardStore& store
     const bool is_whole = own != nullptr && own->status() && own->end() == segment.end;
     return is_whole && (segment.hash == 0 || own->hash() == segment.hash) ? own : nullptr;
   };
-  io::RateLimit limit(limits::kRepairBytesPerSecond);
-  SegmentVerifier verifier(check.loop, store, limit, segment);
+  SegmentVerifier verifier(check.loop, store, io::DiskClass::kRepair, segment);
   for (std::optional<Offset> overwritten; replica() != nullptr;) {
     const Status verified = co_await verifier.verify_stored();
     const Offset from = verifier.verified_end();

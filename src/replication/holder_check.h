@@ -19,7 +19,7 @@ io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, N
                                                      Offset from, std::uint64_t version, bool uncached = false);
 
 using SegmentSource = std::function<io::Flow<Result<storage::Batches>>(Offset from)>;
-/// Reads all of the segment, at the pace of repair. kCorrupt if the source has other content.
+/// Reads all of the segment. kCorrupt if the source has other content.
 io::Flow<Status> check_source(io::Loop& loop, SealedSegment segment, SegmentSource source);
 
 /// From the worst to the best.
@@ -39,7 +39,7 @@ struct HolderCheck {
   Offset damaged_here;
 };
 
-/// Reads the segment from the disk of one holder after the other, at the pace of repair, until one has sent all of it.
+/// Reads the segment from the disk of one holder after the other, until one has sent all of it.
 io::Flow<OtherHolders> check_holders(HolderCheck check);
 
 /// Overwrites each damaged batch of the replica in `store` with that of a holder. Stops at a batch that no holder has.

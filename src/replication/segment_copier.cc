@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/partition_names.h"
 #include "replication/holder_check.h"
+#include "storage/copy_backlog.h"
 #include "storage/record_batch.h"
 
 namespace walrus::replication {
@@ -55,7 +56,7 @@ io::Flow<Status> SegmentCopier::copy() {
   }
   if (!whole || !*whole) WALRUS_CO_TRY(co_await fill());
   for (;;) {
-    SegmentVerifier verifier(context_.loop, context_.store, context_.limit, sealed);
+    SegmentVerifier verifier(context_.loop, context_.store, disk_class(), sealed);
     const Status verified = co_await verifier.verify();
     if (verified) break;
     // A bad sector in a replica that was here before would fail every later attempt, too.
@@ -123,7 +124,7 @@ io::Flow<Status> SegmentCopier::fetch(Offset from) {
     std::size_t bytes = 0;
     for (const SharedBytes& batch : *batches) bytes += batch.size();
     bytes_ += bytes;
-    co_await io::delay(context_.loop, context_.limit.charge(bytes, context_.loop.now()));
+    co_await await_disk();
   } else if (!batches || appended.error().code == ErrorCode::kCorrupt) {
     if (!has_source) co_return appended;
     next_source(appended.error());
@@ -140,9 +141,19 @@ io::Flow<Result<storage::Batches>> SegmentCopier::read_bucket(Offset from) {
       [&](auto done) { options_.read_bucket(from, std::move(done)); });
 }
 
+io::Flow<> SegmentCopier::await_disk() {
+  co_await io::delay(context_.loop, io::Duration(0));
+  storage::Segment* const segment = context_.store.find(options_.segment.key);
+  if (segment == nullptr) co_return;
+  const bool is_whole = segment->end() >= options_.segment.end;
+  co_await storage::await_backlog_below(context_.loop, *segment,
+                                        is_whole ? storage::kLastCopyBacklogBytes : storage::kCopyBacklogBytes);
+}
+
 Status SegmentCopier::append(const storage::Batches& batches) {
   WALRUS_ASSIGN(storage::Segment * segment, own());
   segment->set_space_use(options_.of_compaction ? storage::SpaceUse::kCompaction : storage::SpaceUse::kRecords);
+  segment->set_copied_by(disk_class());
   for (const SharedBytes& batch : batches) {
     WALRUS_ASSIGN(const auto header, storage::parse_batch_header(batch.view()));
     if (header.end_offset() <= segment->end()) continue;  // came in a late message from the segment's leader

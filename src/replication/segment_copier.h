@@ -1,10 +1,10 @@
 // Copies a sealed segment from its holders, or from the bucket, to this node. This node may have no records of it, or a
 // replica that lacks the last ones.
 //
-// Happy path: records past the end are cut. The missing ones are fetched from the first source in chunks, at the pace
-// of the rate limit, appended and made durable. Then the whole replica is read back from disk and its hash compared
-// with the sealed one. Only after that `done` runs without an error. Nothing is fetched if this node has all records
-// already.
+// Happy path: records past the end are cut. The missing ones are fetched from the first source in chunks, as fast
+// as the disks' schedulers allow, appended and made durable. Then the whole replica is read back from disk and its hash
+// compared with the sealed one. Only after that `done` runs without an error. Nothing is fetched if this node has all
+// records already.
 //
 // Failure: if a source does not respond or sends damaged batches, the next one is asked. If this node's replica is
 // damaged or has another hash, it is moved into the quarantine, and the copier starts again with the next source.
@@ -20,7 +20,6 @@
 #include <vector>
 
 #include "io/flow.h"
-#include "io/rate_limit.h"
 #include "io/transport.h"
 #include "replication/replica_table.h"
 #include "replication/segment_verifier.h"
@@ -46,7 +45,6 @@ class SegmentCopier {
     io::Transport& transport;
     storage::ShardStore& store;
     ReplicaTable& replicas;
-    io::RateLimit& limit;
   };
   /// Everything in `context` outlives the copier, unless stop() is called first.
   SegmentCopier(Context context, CopyOptions options, io::Done done);
@@ -66,6 +64,10 @@ class SegmentCopier {
   /// Asks the current source for one chunk. Fails only if the copy cannot go on.
   io::Flow<Status> fetch(Offset from);
   io::Flow<Result<storage::Batches>> read_bucket(Offset from);
+  io::Flow<> await_disk();
+  io::DiskClass disk_class() const {
+    return options_.of_compaction ? io::DiskClass::kCleaning : io::DiskClass::kRepair;
+  }
   Status append(const storage::Batches& batches);
   void next_source(const Error& error);
   Status delete_own(Status status);

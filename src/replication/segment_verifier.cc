@@ -8,7 +8,7 @@
 namespace walrus::replication {
 
 io::Flow<Status> SegmentVerifier::verify_stored() {
-  stored_ = true;
+  purpose_.uncached = true;
   return verify();
 }
 
@@ -21,9 +21,8 @@ io::Flow<Status> SegmentVerifier::verify_stored_from(Offset from) {
 io::Flow<Status> SegmentVerifier::verify() {
   co_await io::delay(loop_, io::Duration(0));
   while (next_ < segment_.end) {
-    const std::uint64_t before = bytes_;
     WALRUS_CO_TRY(co_await check_next());
-    co_await io::delay(loop_, limit_.charge(static_cast<std::size_t>(bytes_ - before), loop_.now()));
+    co_await io::delay(loop_, io::Duration(0));
   }
   if (partial_ || segment_.hash == 0 || index_.hash() == segment_.hash) co_return Status();
   co_return fail(ErrorCode::kCorrupt, "the content differs from the sealed one");
@@ -41,11 +40,7 @@ io::Flow<Status> SegmentVerifier::check_next() {
     co_return fail(ErrorCode::kCorrupt, fmt::format("it ends at {}, not at {}", replica->end(), segment_.end));
   }
   const auto read = [&](auto done) {
-    if (stored_) {
-      replica->read_stored(next_, segment_.end, limits::kRepairChunkBytes, std::move(done));
-    } else {
-      replica->read(next_, segment_.end, limits::kRepairChunkBytes, std::move(done));
-    }
+    replica->read_for(purpose_, next_, segment_.end, limits::kRepairChunkBytes, std::move(done));
   };
   WALRUS_CO_ASSIGN(const auto batches, co_await io::completion<Result<storage::Batches>>(read));
   if (batches.empty()) co_return fail(ErrorCode::kCorrupt, fmt::format("no batch at offset {}", next_));

@@ -1,7 +1,7 @@
 // Verifies this node's replica of a sealed segment: the CRC of each batch, offsets without a gap, the hash of the whole
 // content. Used by the scrubber, and for each new replica before it counts.
 //
-// Happy path: verify() reads the segment in pieces, at the pace of the rate limit.
+// Happy path: verify() reads the segment in pieces, each in its turn at the disk's scheduler.
 //
 // Failure: kCorrupt, with the offset, if a batch is damaged, records are missing or the hash differs. After any other
 // error nothing is known about the content; for instance the disk could not be read.
@@ -11,7 +11,6 @@
 
 #include "base/limits.h"
 #include "io/flow.h"
-#include "io/rate_limit.h"
 #include "storage/segment/segment_index.h"
 #include "storage/shard_store.h"
 
@@ -28,9 +27,9 @@ struct SealedSegment {
 
 class SegmentVerifier {
  public:
-  /// `loop`, `store` and `limit` outlive the verifier.
-  SegmentVerifier(io::Loop& loop, storage::ShardStore& store, io::RateLimit& limit, SealedSegment segment)
-      : loop_(loop), store_(store), limit_(limit), segment_(segment), next_(segment.base) {}
+  /// `loop` and `store` outlive the verifier.
+  SegmentVerifier(io::Loop& loop, storage::ShardStore& store, io::DiskClass disk_class, SealedSegment segment)
+      : loop_(loop), store_(store), purpose_{.disk_class = disk_class}, segment_(segment), next_(segment.base) {}
 
   // After an error, another call continues where the failed one stopped.
   io::Flow<Status> verify();
@@ -49,9 +48,8 @@ class SegmentVerifier {
 
   io::Loop& loop_;
   storage::ShardStore& store_;
-  io::RateLimit& limit_;
+  storage::ReadPurpose purpose_;
   const SealedSegment segment_;
-  bool stored_ = false;
   bool partial_ = false;  // the first batch may begin before next_
   Offset next_;
   storage::SegmentIndex index_{segment_.key, segment_.base, limits::kIndexIntervalBytes};  // of the batches so far

@@ -24,9 +24,10 @@ struct ReadRequest {
   static constexpr auto kMessageType = peer::FETCH;
   Offset from;
   std::size_t max_bytes;
+  io::DiskClass disk_class = io::DiskClass::kReads;
 
   void to_store(SealedReader& reader, PartitionId partition, const metadata::SegmentInfo& segment, Done done) const {
-    reader.read_local(partition, segment, from, max_bytes, std::move(done));
+    reader.read_local(partition, segment, from, max_bytes, std::move(done), {.disk_class = disk_class});
   }
   void to_bucket(ColdSource& cold, PartitionId partition, const metadata::SegmentInfo& segment, Done done) const {
     cold.read(partition, segment, from, max_bytes, std::move(done));
@@ -35,6 +36,7 @@ struct ReadRequest {
     peer::Fetch fetch;
     fetch.set_from(from.value());
     fetch.set_max_bytes(static_cast<std::uint32_t>(max_bytes));
+    fetch.set_background(disk_class != io::DiskClass::kReads);
     return fetch;
   }
   static std::optional<Value> from_peer(const io::Message& reply) {
@@ -135,8 +137,9 @@ bool SealedReader::is_cold(const metadata::SegmentInfo& segment) const {
 }
 
 void SealedReader::read_sealed(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
-                               Offset from, std::size_t max_bytes, storage::BatchesDone done) {
-  ask_sources(partition, segment, ReadRequest{.from = from, .max_bytes = max_bytes}, std::move(done));
+                               Offset from, std::size_t max_bytes, storage::BatchesDone done,
+                               io::DiskClass disk_class) {
+  ask_sources(partition, segment, ReadRequest{from, max_bytes, disk_class}, std::move(done));
 }
 
 Result<storage::Segment*> SealedReader::open_local(PartitionId partition, const metadata::SegmentInfo& segment,
@@ -158,20 +161,22 @@ Result<storage::Segment*> SealedReader::open_local(PartitionId partition, const 
 }
 
 void SealedReader::read_local(PartitionId partition, const metadata::SegmentInfo& segment, Offset from,
-                              std::size_t max_bytes, storage::BatchesDone done, bool uncached) {
+                              std::size_t max_bytes, storage::BatchesDone done, storage::ReadPurpose purpose) {
   auto opened = open_local(partition, segment, from);
   if (!opened) return done(fail(opened.error()));
   const Offset end = std::min(segment.end, (*opened)->end());
-  if (uncached) return (*opened)->read_stored(from, end, max_bytes, std::move(done));
-  (*opened)->read(from, end, max_bytes, std::move(done));
+  (*opened)->read_for(purpose, from, end, max_bytes, std::move(done));
 }
 
 void SealedReader::read_committed(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
-                                  Offset from, std::size_t max_bytes, storage::BatchesDone done) {
-  read_sealed(partition, segment, from, max_bytes,
-              [this, id = partition.id, done = std::move(done)](Result<storage::Batches> batches) mutable {
-                empty_aborted(id, std::move(batches), 0, std::move(done));
-              });
+                                  Offset from, std::size_t max_bytes, storage::BatchesDone done,
+                                  io::DiskClass disk_class) {
+  read_sealed(
+      partition, segment, from, max_bytes,
+      [this, id = partition.id, done = std::move(done)](Result<storage::Batches> batches) mutable {
+        empty_aborted(id, std::move(batches), 0, std::move(done));
+      },
+      disk_class);
 }
 
 void SealedReader::empty_aborted(PartitionId partition, Result<storage::Batches> batches, metadata::Version version,

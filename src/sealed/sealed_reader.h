@@ -34,16 +34,15 @@ class SealedReader {
   /// Batches of a sealed segment with records from `from` on, up to about `max_bytes` but at least one. `done` may run
   /// before the call returns. REQUIRES: `from` is in [base, end).
   void read_sealed(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment, Offset from,
-                   std::size_t max_bytes, storage::BatchesDone done);
+                   std::size_t max_bytes, storage::BatchesDone done, io::DiskClass disk_class = io::DiskClass::kReads);
 
-  /// As read_sealed(), from this node's store only; kNotFound if this node does not hold the segment. `uncached`: as
-  /// storage::Segment::read_stored().
+  /// As read_sealed(), from this node's store only; kNotFound if this node does not hold the segment.
   void read_local(PartitionId partition, const metadata::SegmentInfo& segment, Offset from, std::size_t max_bytes,
-                  storage::BatchesDone done, bool uncached = false);
+                  storage::BatchesDone done, storage::ReadPurpose purpose = {});
 
   /// As read_sealed(), but aborted batches are empty. REQUIRES: the segment is before View::transaction_floor().
   void read_committed(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment, Offset from,
-                      std::size_t max_bytes, storage::BatchesDone done);
+                      std::size_t max_bytes, storage::BatchesDone done, io::DiskClass disk_class);
   /// Passes the batches on, with the aborted ones emptied. REQUIRES: as AbortIndex::find().
   void empty_aborted(PartitionId partition, Result<storage::Batches> batches, metadata::Version version,
                      storage::BatchesDone done);

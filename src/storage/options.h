@@ -14,6 +14,10 @@
 #include "base/sync_policy.h"
 #include "storage/segment.h"
 
+namespace walrus::io {
+class DiskScheduler;
+}
+
 namespace walrus::storage {
 
 /// Which synced WAL writes run directly on the event loop's thread. That saves two thread switches. But the loop waits
@@ -34,6 +38,7 @@ struct EngineOptions {
   std::size_t wal_max_write_bytes = limits::kWalMaxWriteBytes;
   std::size_t wal_max_queued_bytes = limits::kWalMaxQueuedBytes;
   std::size_t wal_bypass_bytes = limits::kWalBypassBytes;  ///< after ShardStore::enable_wal_bypass()
+  std::size_t saturated_bypass_bytes = limits::kSaturatedBypassBytes;
   std::size_t wal_spare_files = limits::kWalSpareFiles;
   std::chrono::seconds wal_quiet_delay = limits::kWalQuietDelay;
   /// See wal_eraser.h. 0: deleted records stay until they are overwritten.
@@ -59,7 +64,10 @@ struct EngineOptions {
   std::size_t max_segment_files = SIZE_MAX;
   /// Shared by all shards of a directory (volume.h). If null, the shards write until the file system refuses.
   std::shared_ptr<Volume> volume;
-  DurationHistogram* wal_write_times = nullptr;  ///< may be null; outlives the store
+  /// Shared by all shards of a directory. If null, the shard makes one of its own.
+  std::shared_ptr<io::DiskScheduler> scheduler;
+  std::shared_ptr<io::DiskScheduler> wal_scheduler;  ///< of the disk with the WAL; if null, that is `scheduler`
+  DurationHistogram* wal_write_times = nullptr;      ///< may be null; outlives the store
   /// Runs deep inside the store, for each write or sync that the disk refuses. It must not call the store.
   std::function<void(const Error&)> on_write_error = [](const Error&) {};
   /// Runs deep inside the store when a segment's file is damaged, missing or unreadable. It must not call the store.

@@ -26,6 +26,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/sync_policy.h"
+#include "io/disk_class.h"
 #include "io/file.h"
 
 namespace walrus::storage {
@@ -55,6 +56,12 @@ inline bool is_fault_of_file(const Error& error) {
 
 /// What a batch needs disk space for. On a full disk this decides how much of the reserve it may use (volume.h).
 enum class SpaceUse : std::uint8_t { kRecords, kFailover, kMarkers, kCompaction };
+
+/// Who a read is for.
+struct ReadPurpose {
+  io::DiskClass disk_class = io::DiskClass::kReads;
+  bool uncached = false;  ///< reads what the disk has now: no cache and no open handle can hide damage
+};
 
 class SegmentIndex;
 
@@ -95,6 +102,15 @@ class Segment {
   virtual void set_vital() {}
   /// Sets the SpaceUse of later appends. The default is kRecords; the markers of transactions are an exception.
   virtual void set_space_use(SpaceUse) {}
+  /// Marks the segment as a copy that repair or cleaning makes. Its file is written in that class, and its batches
+  /// bypass the WAL whatever their size, if enough of them are appended in one turn of the loop.
+  virtual void set_copied_by(io::DiskClass) {}
+  /// Readers come to this replica. On a slow disk what is written to its file stays in the page cache.
+  virtual void expect_readers() {}
+  /// For a copy, which must not fill the memory that writers need: `done` runs once at most `max_bytes` are not durable
+  /// yet, and about as many not in the file, or once the segment has failed or is gone. It may run before the call
+  /// returns. It replaces an earlier `done`, which never runs.
+  virtual void when_caught_up(std::uint64_t /*max_bytes*/, io::Task done) { done(); }
 
   /// `changed` runs each time durable_end() has moved, and once when the segment fails. It replaces the previous
   /// watcher; an empty one removes it.
@@ -105,8 +121,8 @@ class Segment {
   /// returns.
   virtual void read(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) = 0;
 
-  /// As read(), but from what the disk has now: no cache and no open handle can hide damage.
-  virtual void read_stored(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) {
+  /// As read(), which is for clients and followers, with another purpose.
+  virtual void read_for(ReadPurpose /*purpose*/, Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) {
     read(from, limit, max_bytes, std::move(done));
   }
   /// Blocking. Overwrites damaged bytes in the segment's file with good copies of the batches; durable when it returns.

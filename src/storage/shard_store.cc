@@ -32,6 +32,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
             ShardPromises(disk, options.directory, options.shard),
             ShardLengths(disk, options.directory, options.shard))),
         wal_(disk, loop, options.directory, options.shard, options.engine, *this),
+        wal_queue_(loop, options.engine.wal_scheduler),
         flusher_(context_, wal_),
         bypass_(context_, wal_, flusher_),
         shard_directory_(layout::shard_directory(options.directory, options.shard)) {
@@ -42,6 +43,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
 
   ~LocalShardStore() override {
     context_->gone = true;
+    context_->queue.close();
     context_->read_cache.clear();
     for (auto& [key, segment] : segments_) segment->close({ErrorCode::kShuttingDown, {}});
   }
@@ -169,9 +171,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
 
   std::optional<io::TimePoint> writing_since() const override { return wal_.writing_since(); }
 
-  io::Flow<Status> check_wal(io::RateLimit& limit) override {
-    return check_live_wal(context_->loop, context_->disk, wal_, limit);
-  }
+  io::Flow<Status> check_wal() override { return check_live_wal(context_->loop, context_->disk, wal_, wal_queue_); }
 
   Status rewrite_small_files() override {
     if (closing_) return {};
@@ -200,6 +200,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
     wal_.drain([this, done = std::move(done)]() mutable {
       flusher_.flush_all([this, done = std::move(done)](Status flushed) mutable {
         NeededLogFiles& files = flusher_.log_files();
+        files.stop();
         const std::uint64_t needed = files.none() ? wal_.end_file() : files.first();
         Status status = files.before_release(needed);
         if (status) status = wal_.close(needed);
@@ -273,6 +274,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
           break;
       }
     }
+    bypass_.wake();
     send(notices, {});
     notices.clear();
     spare_notices_ = std::move(notices);
@@ -329,6 +331,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
 
   const std::shared_ptr<SegmentContext> context_;
   WalWriter wal_;
+  io::DiskQueue wal_queue_;  // for the scrub of the WAL
   SegmentFlusher flusher_;
   WalBypass bypass_;
   const std::string shard_directory_;
@@ -343,9 +346,12 @@ class LocalShardStore final : public ShardStore, private WalListener {
 
 Result<std::vector<SegmentKey>> ShardStore::list(PartitionId /*partition*/) { return std::vector<SegmentKey>(); }
 
-io::Flow<Status> ShardStore::check_wal(io::RateLimit& /*limit*/) { co_return Status(); }
+io::Flow<Status> ShardStore::check_wal() { co_return Status(); }
 
 Result<std::unique_ptr<ShardStore>> open_shard_store(io::Disk& disk, io::Loop& loop, ShardStoreOptions options) {
+  EngineOptions& engine = options.engine;
+  if (!engine.scheduler) engine.scheduler = std::make_shared<io::DiskScheduler>();
+  if (!engine.wal_scheduler) engine.wal_scheduler = engine.scheduler;
   auto store = std::make_unique<LocalShardStore>(disk, loop, options);
   WALRUS_TRY(store->open());
   return store;

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/limits.h"
 #include "storage/layout.h"
@@ -14,13 +15,31 @@ constexpr std::uint64_t kAllotmentBytes = 8 * limits::kMiB;
 constexpr std::uint64_t kAllotmentInodes = 1'024;
 /// Shards may be allotted disk space at the same moment, so each takes at most this fraction of what is left.
 constexpr std::uint64_t kAllotmentShares = limits::kMaxShards;
+/// On a volume that has only the WALs: for the entries that are on their way, and for the checkpoints of a restart.
+constexpr Space kWalVolumeReserve{16 * limits::kMiB, 2 * limits::kMaxShards};
 
 std::uint64_t without(std::uint64_t all, std::uint64_t part) { return all - std::min(all, part); }
 
 }  // namespace
 
-Volume::Volume(io::Disk& disk, const std::string& directory, std::uint64_t reserve)
-    : disk_(disk), directories_{directory, layout::topics_directory(directory)}, reserve_(reserve) {}
+Volume::Volume(io::Disk& disk, const std::string& directory, std::uint64_t reserve, std::string wal_volume)
+    : disk_(disk),
+      directories_{directory, layout::topics_directory(directory)},
+      wal_volume_(std::move(wal_volume)),
+      reserve_(reserve) {}
+
+std::optional<io::DiskSpace> Volume::wal_space() const {
+  if (wal_volume_.empty()) return std::nullopt;
+  const auto space = disk_.space(wal_volume_);
+  return space ? std::optional(*space) : std::nullopt;
+}
+
+Status Volume::check_wal_volume() const {
+  const auto space = wal_space();
+  if (!space || Space{space->free_bytes, space->free_inodes}.covers(kWalVolumeReserve)) return {};
+  return fail(ErrorCode::kDiskFull,
+              fmt::format("{}: the volume of the write-ahead log (--wal-dir) is full; add space there", wal_volume_));
+}
 
 /// The log beside a large snapshot grows to an eighth of it (raft/snapshot_schedule.h).
 void Volume::keep_space_for_raft(std::uint64_t snapshot_bytes) {
@@ -63,7 +82,7 @@ Space Volume::kept_from(SpaceUse use, std::uint64_t volume_bytes) const {
 }
 
 Space Volume::available_in(const io::DiskSpace& space, SpaceUse use) const {
-  if (use == SpaceUse::kRecords && refusing_shards_ > 0) return {};
+  if (use == SpaceUse::kRecords && (refusing_shards_ > 0 || !check_wal_volume())) return {};
   const Space kept = kept_from(use, space.size_bytes);
   return {without(space.free_bytes, allotted_bytes_ + kept.bytes),
           without(space.free_inodes, allotted_inodes_ + kept.inodes)};
@@ -73,6 +92,7 @@ Result<Space> Volume::left_after(Space needed, SpaceUse use) const {
   const auto [space, directory] = measure();
   const Space available = available_in(space, use);
   if (available.covers(needed)) return Space{available.bytes - needed.bytes, available.inodes - needed.inodes};
+  if (use == SpaceUse::kRecords) WALRUS_TRY(check_wal_volume());
   const Space kept = kept_from(use, space.size_bytes);
   std::string lack;
   if (use == SpaceUse::kRecords && refusing_shards_ > 0) {

@@ -17,6 +17,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,8 +37,9 @@ struct Space {
 /// Any thread.
 class Volume {
  public:
-  /// `directory` is that of the node or store. `disk` outlives the calls.
-  Volume(io::Disk& disk, const std::string& directory, std::uint64_t reserve);
+  /// `directory` is that of the node or store. `wal_volume` is a directory on the volume of the WALs, if they have
+  /// their own. `disk` outlives the calls.
+  Volume(io::Disk& disk, const std::string& directory, std::uint64_t reserve, std::string wal_volume = {});
 
   /// 0: a share of the volume (limits::kMaxDefaultReserveBytes).
   void set_reserve(std::uint64_t bytes) { reserve_ = bytes; }
@@ -57,6 +59,10 @@ class Volume {
   Space available(SpaceUse use = SpaceUse::kRecords) const { return available_in(space(), use); }
   /// The space that stays available after taking `needed`; or kDiskFull, with the directory and what is lacking.
   Result<Space> left_after(Space needed, SpaceUse use = SpaceUse::kRecords) const;
+  /// Nothing unless the WALs have a volume of their own, and it tells its size.
+  std::optional<io::DiskSpace> wal_space() const;
+  /// kDiskFull while that volume is nearly full. Records then get no space.
+  Status check_wal_volume() const;
 
  private:
   friend class SpaceAllotment;
@@ -71,6 +77,7 @@ class Volume {
 
   io::Disk& disk_;
   const std::vector<std::string> directories_;
+  const std::string wal_volume_;
   std::atomic<std::uint64_t> reserve_;
   std::atomic<std::uint64_t> raft_bytes_ = 0;  // Raft's share of the reserve; 0 in an embedded store
   std::atomic<std::uint64_t> allotted_bytes_ = 0;

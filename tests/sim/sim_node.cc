@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
+#include "base/planted_bug.h"
 #include "storage/layout.h"
 #include "storage/record_batch.h"
 #include "tests/sim/newer_version.h"
@@ -57,6 +58,7 @@ node::Options SimNode::node_options() const {
                                    .wal_erase_delay = std::chrono::milliseconds(100),
                                    .read_cache_bytes = 64 * limits::kKiB,
                                    .index_interval_bytes = 256},
+                        .disk = {.piece_bytes = limits::kDirectAlignment},  // so that requests are cut, and wait
                         .restart_wait = options_.restart_wait,
                         .scrub_interval = kScrubInterval,
                         // So small that passes often end early, and have several cleaned segments.
@@ -157,7 +159,8 @@ Result<metadata::MetadataServiceOptions> SimNode::cluster_options(io::SimDisk& d
   options.on_cluster_id = [&disk](const Uuid& id) { (void)disk.replace_file(kClusterIdFile, id.hex()); };
   options.on_refused = [this](const Error&) { exit(); };
   options.on_failed = [this](const Error& error) {
-    WALRUS_ASSERT(error.code == ErrorCode::kIo, error.message());
+    // The planted bug can make logs diverge. An assertion would end the hunt before a check has reported the bug.
+    WALRUS_ASSERT(error.code == ErrorCode::kIo || planted(PlantedBug::kRaftSkipsRestartWait), error.message());
     exit();
   };
   return options;

@@ -260,13 +260,17 @@ void Uploader::read(storage::SegmentKey key, Offset from, std::size_t max_bytes,
   const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(key.partition);
   const metadata::SegmentInfo* const segment = partition ? partition->segments.find(key.segment) : nullptr;
   if (segment == nullptr || (segment->sealed() && from >= segment->end)) return done(fail(ErrorCode::kConflict));
-  if (segment->sealed()) return shard_.reader.read_sealed(*partition, *segment, from, max_bytes, std::move(done));
-  shard_.leader.read(*partition, from, max_bytes, Isolation::kReadUncommitted,
-                     [done = std::move(done)](Result<leader::TailRead> read) mutable {
-                       if (!read && read.error().code != ErrorCode::kNotLeader) return done(fail(read.error()));
-                       if (read && !read->batches.empty()) return done(std::move(read->batches));
-                       done(fail(ErrorCode::kConflict));
-                     });
+  if (segment->sealed()) {
+    return shard_.reader.read_sealed(*partition, *segment, from, max_bytes, std::move(done), io::DiskClass::kUploads);
+  }
+  shard_.leader.read(
+      *partition, from, max_bytes, Isolation::kReadUncommitted,
+      [done = std::move(done)](Result<leader::TailRead> read) mutable {
+        if (!read && read.error().code != ErrorCode::kNotLeader) return done(fail(read.error()));
+        if (read && !read->batches.empty()) return done(std::move(read->batches));
+        done(fail(ErrorCode::kConflict));
+      },
+      io::DiskClass::kUploads);
 }
 
 }  // namespace walrus::backup

@@ -31,8 +31,7 @@ Repair::Repair(Shard shard, RepairOptions options, RepairCounters& counters)
       options_(std::move(options)),
       counters_(counters),
       departed_(options_.grace),
-      walk_([this](const metadata::PartitionInfo& partition) { return shard_.owns(partition.name); }),
-      limit_(options_.bytes_per_second) {}
+      walk_([this](const metadata::PartitionInfo& partition) { return shard_.owns(partition.name); }) {}
 
 void Repair::stop() {
   timer_.cancel();
@@ -200,11 +199,8 @@ void Repair::copy(const metadata::View& view, const metadata::PartitionInfo& par
     };
   }
   auto copier = std::make_shared<replication::SegmentCopier>(
-      replication::SegmentCopier::Context{.loop = shard_.loop,
-                                          .transport = shard_.transport,
-                                          .store = shard_.store,
-                                          .replicas = shard_.replicas,
-                                          .limit = limit_},
+      replication::SegmentCopier::Context{
+          .loop = shard_.loop, .transport = shard_.transport, .store = shard_.store, .replicas = shard_.replicas},
       replication::CopyOptions{.segment = {.key = key, .base = segment.base, .end = segment.end, .hash = segment.hash},
                                .next_epoch = partition.after(segment).opened(),
                                .sources = std::move(sources),

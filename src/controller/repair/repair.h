@@ -35,9 +35,8 @@ namespace walrus::controller {
 
 struct RepairOptions {
   NodeId self;
-  io::Duration grace{};  ///< after a node was down for this long, its replicas are made on other nodes
-  std::uint64_t bytes_per_second = 0;
-  std::size_t max_waiting = 10'000;           ///< segments for which this node waits as a later candidate
+  io::Duration grace{};              ///< after a node was down for this long, its replicas are made on other nodes
+  std::size_t max_waiting = 10'000;  ///< segments for which this node waits as a later candidate
   std::function<std::uint64_t()> free_bytes;  ///< of this node's disk; empty: unlimited
 };
 
@@ -94,7 +93,6 @@ class Repair {
   RepairCounters& counters_;
   DepartedNodes departed_;
   SegmentWalk walk_;
-  io::RateLimit limit_;
   std::map<storage::SegmentKey, std::shared_ptr<replication::SegmentCopier>> running_;
   std::map<storage::SegmentKey, io::Timer> unsure_;  // copies in running_ whose AddHolder has an unknown outcome
   std::map<storage::SegmentKey, io::TimePoint> not_before_;     // after a failure

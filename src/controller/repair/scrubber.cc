@@ -28,7 +28,7 @@ constexpr std::size_t kPartitionsPerTurn = 64;
 }  // namespace
 
 Scrubber::Scrubber(Shard shard, ScrubOptions options, RepairCounters& counters)
-    : shard_(std::move(shard)), options_(options), counters_(counters), limit_(options.bytes_per_second) {}
+    : shard_(std::move(shard)), options_(options), counters_(counters) {}
 
 void Scrubber::start() {
   for (const storage::SegmentKey key : shard_.marks.list()) damaged_.try_emplace(key);
@@ -88,7 +88,7 @@ bool Scrubber::fails_to_open(storage::SegmentKey key) const {
 
 io::Flow<> Scrubber::check_wal() {
   for (;;) {
-    const Status checked = co_await shard_.store.check_wal(limit_);
+    const Status checked = co_await shard_.store.check_wal();
     if (checked) co_return;
     if (storage::is_fault_of_file(checked.error())) {
       ++counters_.damage_found;
@@ -202,7 +202,7 @@ io::Flow<Status> Scrubber::verify(Target target, Offset& damaged_from) {
   const auto extent = extent_of(target);
   if (const storage::Segment* replica = shard_.store.find(key); replica != nullptr) damaged_from = replica->end();
   if (!extent) co_return fail(extent.error());
-  replication::SegmentVerifier whole(shard_.loop, shard_.store, limit_, *extent);
+  replication::SegmentVerifier whole(shard_.loop, shard_.store, io::DiskClass::kScrub, *extent);
   const Status status = co_await whole.verify_stored();
   counters_.scrubbed_bytes += whole.bytes();
   damaged_from = whole.verified_end() == extent->end ? extent->base : whole.verified_end();
@@ -210,7 +210,7 @@ io::Flow<Status> Scrubber::verify(Target target, Offset& damaged_from) {
   // Damage that cannot be repaired does not count once the partition is trimmed past it.
   const bool is_alone = circumstances_of(target).other_holders == 0;
   if (status || !is_alone || target.partition->start() <= whole.verified_end()) co_return status;
-  replication::SegmentVerifier rest(shard_.loop, shard_.store, limit_, *extent);
+  replication::SegmentVerifier rest(shard_.loop, shard_.store, io::DiskClass::kScrub, *extent);
   const Status of_rest = co_await rest.verify_stored_from(target.partition->start());
   damaged_from = rest.verified_end();
   co_return of_rest;

@@ -35,7 +35,6 @@ namespace walrus::controller {
 
 struct ScrubOptions {
   NodeId self;
-  std::uint64_t bytes_per_second = 0;
 };
 
 class Scrubber {
@@ -117,7 +116,6 @@ class Scrubber {
   Shard shard_;
   const ScrubOptions options_;
   RepairCounters& counters_;
-  io::RateLimit limit_;
   bool stopped_ = false;
   std::deque<storage::SegmentKey> suspects_;
   std::vector<storage::SegmentKey> failed_files_;  // as of the last check; sorted

@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/limits.h"
 #include "base/log.h"
 #include "controller/repair/repair_plan.h"
 #include "replication/holder_check.h"
@@ -20,8 +19,7 @@ io::Flow<bool> complete_own_replica(SurplusCheck check, replication::HolderCheck
   const auto whole = co_await io::completion<Result<bool>>(
       [&](auto done) { check.replicas.seal_at(segment.key, segment.base, segment.end, next_epoch, std::move(done)); });
   if (!whole.value_or(false)) co_return false;
-  io::RateLimit limit(limits::kRepairBytesPerSecond);
-  replication::SegmentVerifier verifier(check.loop, check.store, limit, segment);
+  replication::SegmentVerifier verifier(check.loop, check.store, io::DiskClass::kRepair, segment);
   if (const Status verified = co_await verifier.verify_stored(); verified) co_return true;
   const Offset intact_end = co_await replication::mend_from_holders(holders, check.store);
   co_return intact_end == segment.end;

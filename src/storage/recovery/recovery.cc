@@ -309,13 +309,18 @@ Status WalRecovery::mark_others_suspect() {
 
 /// Keeps the WAL files for manual inspection. The WAL continues with new ones.
 Status WalRecovery::quarantine(const wal::Survey& survey) {
-  const std::string directory = layout::quarantine_directory(directory_);
+  std::string directory = layout::quarantine_directory(directory_);
   WALRUS_TRY(disk_.make_directories(directory));
   for (const wal::Survey::File& file : survey.files) {
     if (file.number == 0) continue;
-    const std::string to = fmt::format("{}/shard_{}-file_{}.wal", directory, shard_, file.number);
-    WALRUS_TRY(disk_.rename(file.path, to));
-    report_.damage.push_back(fmt::format("{}: kept as {}", file.path, to));
+    const std::string name = fmt::format("/shard_{}-file_{}.wal", shard_, file.number);
+    if (!disk_.rename(file.path, directory + name)) {  // a file cannot be renamed to another volume
+      WALRUS_TRY(disk_.sync_directory(directory));
+      directory = layout::quarantine_directory(wal_directory_);
+      WALRUS_TRY(disk_.make_directories(directory));
+      WALRUS_TRY(disk_.rename(file.path, directory + name));
+    }
+    report_.damage.push_back(fmt::format("{}: kept as {}{}", file.path, directory, name));
   }
   WALRUS_TRY(disk_.sync_directory(directory));
   return disk_.sync_directory(wal_directory_);

@@ -26,26 +26,29 @@ std::vector<ReadCache::Batch> checked_batches(SharedBytes bytes, const ChunkRang
 
 }  // namespace
 
-void CachedRead::start(std::shared_ptr<SegmentFile> segment, Offset from, Offset limit, std::size_t max_bytes,
-                       BatchesDone done) {
+void CachedRead::start(std::shared_ptr<SegmentFile> segment, io::DiskClass disk_class, Offset from, Offset limit,
+                       std::size_t max_bytes, BatchesDone done) {
   SegmentContext& context = *segment->context_;
   const auto first = context.options.read_cache_bytes > 0 ? segment->index_.chunk_with(from) : std::nullopt;
   const bool cached = first && context.read_cache.find({segment->content_id_, first->begin.position}) != nullptr;
   if (!first || (!cached && max_bytes < segment->index_.chunk_bytes())) {
-    return std::make_shared<SegmentRead>(std::move(segment), from, limit, max_bytes, std::move(done))->start();
+    return std::make_shared<SegmentRead>(std::move(segment), disk_class, from, limit, max_bytes, std::move(done))
+        ->start();
   }
   const bool in_order = cached || segment->locate(from).offset == from;
-  const auto read = std::make_shared<CachedRead>(std::move(segment), from, limit, max_bytes, std::move(done));
+  const auto read =
+      std::make_shared<CachedRead>(std::move(segment), disk_class, from, limit, max_bytes, std::move(done));
   read->chunks_ = read->request_chunks(false);
   if (in_order) context.read_cache.defer([read] { read->request_chunks(true); });
   if (read->chunks_.empty()) return read->finish_when_loaded();
   context.loop.post([read] { read->finish_when_loaded(); });
 }
 
-CachedRead::CachedRead(std::shared_ptr<SegmentFile> segment, Offset from, Offset limit, std::size_t max_bytes,
-                       BatchesDone done)
+CachedRead::CachedRead(std::shared_ptr<SegmentFile> segment, io::DiskClass disk_class, Offset from, Offset limit,
+                       std::size_t max_bytes, BatchesDone done)
     : segment_(std::move(segment)),
       context_(*segment_->context_),
+      class_(disk_class),
       content_id_(segment_->content_id_),
       from_(from),
       limit_(limit),
@@ -75,7 +78,8 @@ ReadCache::ChunkPtr CachedRead::load(const ChunkRange& range, bool ahead, FileCa
   ReadCache& cache = context_.read_cache;
   if (!file) {
     if (context_.files.at_limit()) return nullptr;
-    auto opened = context_.disk.open(segment_->data_path_, {.direct = cache.mode().direct()}, &context_.loop);
+    const io::OpenOptions options{.direct = context_.queue.is_disk_fast(), .no_read_ahead = true};
+    auto opened = context_.disk.open(segment_->data_path_, options, &context_.loop);
     if (!opened) return nullptr;
     file = *std::move(opened);
   }
@@ -84,15 +88,11 @@ ReadCache::ChunkPtr CachedRead::load(const ChunkRange& range, bool ahead, FileCa
   if (!chunk) return nullptr;
   auto on_read = [context = segment_->context_, chunk, range](const Result<SharedBytes>& read) {
     if (context->gone) return;
-    context->read_cache.end_load(chunk->bytes);
     if (read && read->size() == chunk->bytes) chunk->batches = checked_batches(*read, range);
     chunk->loading = false;
     for (io::Task& waiter : std::exchange(chunk->waiters, {})) waiter();
   };
-  cache.begin_load(chunk->bytes,
-                   [file, at = range.begin.position, size = chunk->bytes, on_read = std::move(on_read)]() mutable {
-                     read_direct(file, at, size, std::move(on_read));
-                   });
+  read_direct(context_.queue, class_, file, range.begin.position, chunk->bytes, std::move(on_read));
   return chunk;
 }
 
@@ -105,7 +105,7 @@ void CachedRead::finish_when_loaded() {
   Batches batches = content_id_ == segment_->content_id_ ? collect() : Batches();
   chunks_.clear();
   if (!batches.empty()) return std::exchange(done_, {})(std::move(batches));
-  std::make_shared<SegmentRead>(segment_, from_, limit_, max_bytes_, std::move(done_))->start();
+  std::make_shared<SegmentRead>(segment_, class_, from_, limit_, max_bytes_, std::move(done_))->start();
 }
 
 Batches CachedRead::collect() {
@@ -128,7 +128,7 @@ Batches CachedRead::collect() {
     if (batch != chunk->batches.end()) break;
     chunk->reserved_until = {};
   }
-  if (bytes > 0) segment_->remember(end);
+  if (bytes > 0) segment_->read_ends_.add(end);
   // A batch keeps its whole chunk in memory, and the budgets for responses count only the batch.
   if (2 * bytes < chunk_bytes) {
     for (SharedBytes& batch : batches) batch = SharedBytes::copy_of(batch.view());

@@ -16,10 +16,11 @@ namespace walrus::storage {
 class CachedRead : public std::enable_shared_from_this<CachedRead> {
  public:
   /// As Segment::read(), but `done` never gets batches before the call has returned.
-  static void start(std::shared_ptr<SegmentFile> segment, Offset from, Offset limit, std::size_t max_bytes,
-                    BatchesDone done);
+  static void start(std::shared_ptr<SegmentFile> segment, io::DiskClass disk_class, Offset from, Offset limit,
+                    std::size_t max_bytes, BatchesDone done);
 
-  CachedRead(std::shared_ptr<SegmentFile> segment, Offset from, Offset limit, std::size_t max_bytes, BatchesDone done);
+  CachedRead(std::shared_ptr<SegmentFile> segment, io::DiskClass disk_class, Offset from, Offset limit,
+             std::size_t max_bytes, BatchesDone done);
 
  private:
   std::vector<ReadCache::ChunkPtr> request_chunks(bool ahead);
@@ -29,6 +30,7 @@ class CachedRead : public std::enable_shared_from_this<CachedRead> {
 
   const std::shared_ptr<SegmentFile> segment_;
   SegmentContext& context_;
+  const io::DiskClass class_;
   const std::uint64_t content_id_;
   const Offset from_;
   const Offset limit_;

@@ -1,10 +1,22 @@
 #include "storage/segment/file_cache.h"
 
 #include <algorithm>
+#include <iterator>
+#include <utility>
 
 #include "base/log.h"
 
 namespace walrus::storage {
+namespace {
+
+/// If a directory is gone, so are its files. Each of their segments notices that at its next sync.
+Status unless_gone(const std::string& directory, Status synced) {
+  if (synced || synced.error().code != ErrorCode::kNotFound) return synced;
+  log::error("{} is gone", directory);
+  return {};
+}
+
+}  // namespace
 
 FileCache::FilePtr FileCache::find(const std::string& path) {
   const auto found = by_path_.find(path);
@@ -31,7 +43,7 @@ void FileCache::close_unused() {
 
 Result<FileCache::FilePtr> FileCache::open_new(const std::string& path, io::OpenOptions::Mode mode) {
   close_unused();
-  WALRUS_ASSIGN(FilePtr file, disk_.open(path, {.mode = mode}, &loop_));
+  WALRUS_ASSIGN(FilePtr file, disk_.open(path, {.mode = mode, .no_read_ahead = true}, &loop_));
   recent_.push_front({path, file});
   by_path_[path] = recent_.begin();
   return file;
@@ -59,28 +71,45 @@ void FileCache::forget(const std::string& path) {
   by_path_.erase(found);
 }
 
-Status FileCache::sync_directory(const std::string& directory) {
-  if (!unsynced_.contains(directory)) return {};
-  WALRUS_TRY(disk_.sync_directory(directory));
-  unsynced_.erase(directory);
-  return {};
-}
-
 Status FileCache::sync_directories() {
-  WALRUS_TRY(sync_directories(unsynced_.size()));
+  for (; !unsynced_.empty(); unsynced_.erase(unsynced_.begin())) {
+    const std::string& directory = *unsynced_.begin();
+    WALRUS_TRY(unless_gone(directory, disk_.sync_directory(directory)));
+  }
   return {};
 }
 
-Result<bool> FileCache::sync_directories(std::size_t max_count) {
-  for (; !unsynced_.empty() && max_count > 0; --max_count) {
-    const std::string& directory = *unsynced_.begin();
-    const Status synced = disk_.sync_directory(directory);
-    // If the directory is gone, so are its files. Each of their segments notices that at its next sync.
-    if (!synced && synced.error().code == ErrorCode::kNotFound) log::error("{} is gone", directory);
-    if (!synced && synced.error().code != ErrorCode::kNotFound) return fail(synced.error());
-    unsynced_.erase(unsynced_.begin());
+void FileCache::sync_names_in(const std::string& directory, io::DiskQueue& queue, io::DiskClass disk_class,
+                              io::Done done) {
+  const auto sync_if_changed = [this, &queue, disk_class](const std::string& changed, io::Done then) {
+    if (!unsynced_.contains(changed)) return then({});
+    queue.sync_directory(disk_class, disk_, changed, std::move(then));
+  };
+  sync_if_changed(directory, [sync_if_changed, parent = directory.substr(0, directory.rfind('/')),
+                              done = std::move(done)](Status synced) mutable {
+    if (!synced) return done(std::move(synced));
+    sync_if_changed(parent, std::move(done));
+  });
+}
+
+void FileCache::sync_some_directories(io::DiskQueue& queue, io::Done done) {
+  struct Round {
+    std::size_t in_flight = 0;
+    Status status;
+    io::Done done;
+  };
+  const std::size_t count = std::min(unsynced_.size(), kDirectorySyncsAtOnce);
+  syncing_ = {unsynced_.begin(), std::next(unsynced_.begin(), static_cast<std::ptrdiff_t>(count))};
+  const auto round = std::make_shared<Round>(count, Status(), std::move(done));
+  for (const std::string& directory : syncing_) {
+    queue.sync_directory(io::DiskClass::kFlush, disk_, directory, [this, directory, round](Status synced) {
+      // A directory that the store has removed meanwhile needs no sync.
+      synced = unsynced_.contains(directory) ? unless_gone(directory, std::move(synced)) : Status();
+      if (synced && syncing_.contains(directory)) unsynced_.erase(directory);
+      if (!synced) round->status = std::move(synced);
+      if (--round->in_flight == 0) round->done(std::move(round->status));
+    });
   }
-  return unsynced_.empty();
 }
 
 }  // namespace walrus::storage

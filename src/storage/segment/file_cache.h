@@ -12,6 +12,7 @@
 #include <string>
 #include <unordered_map>
 
+#include "io/disk_queue.h"
 #include "io/file.h"
 
 namespace walrus::storage {
@@ -19,6 +20,7 @@ namespace walrus::storage {
 class FileCache {
  public:
   using FilePtr = std::shared_ptr<io::File>;
+  static constexpr std::size_t kDirectorySyncsAtOnce = 16;
 
   /// `capacity`: how many files are kept open for their next use. `max_open`: how many may be open in all.
   FileCache(io::Disk& disk, io::Loop& loop, std::size_t capacity, std::size_t max_open)
@@ -32,14 +34,19 @@ class FileCache {
   /// Closes the file once it is not in use any more.
   void forget(const std::string& path);
 
-  void needs_sync(const std::string& directory) { unsynced_.insert(directory); }
+  void needs_sync(const std::string& directory) {
+    unsynced_.insert(directory);
+    syncing_.erase(directory);
+  }
   /// Blocking. Makes all names durable. On an error the other directories remain to be synced. A directory that another
   /// program has removed is no error.
   Status sync_directories();
-  /// Syncs at most `max_count` of the directories. True when all names are durable.
-  Result<bool> sync_directories(std::size_t max_count);
-  /// Syncs one directory, if it needs that. Here a directory that is gone is an error.
-  Status sync_directory(const std::string& directory);
+  /// As sync_directories(), for a few of them, without blocking. A directory that changes meanwhile remains to be
+  /// synced. REQUIRES: a directory needs a sync, and no such call is in flight.
+  void sync_some_directories(io::DiskQueue& queue, io::Done done);
+  /// Syncs a directory and its parent, as far as they need it; they count as unsynced all the same. Here a directory
+  /// that is gone is an error. On success `done` may run before the call returns.
+  void sync_names_in(const std::string& directory, io::DiskQueue& queue, io::DiskClass disk_class, io::Done done);
   const std::set<std::string>& unsynced_directories() const { return unsynced_; }
   void on_directories_synced() { unsynced_.clear(); }
   /// The directory was removed.
@@ -64,6 +71,7 @@ class FileCache {
   std::list<Entry> recent_;  // the most recently used first
   std::unordered_map<std::string, std::list<Entry>::iterator> by_path_;
   std::set<std::string> unsynced_;  // directories
+  std::set<std::string> syncing_;   // those that sync_some_directories() covers
 };
 
 }  // namespace walrus::storage

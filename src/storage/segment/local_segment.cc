@@ -139,6 +139,7 @@ std::optional<TimeRange> LocalSegment::times() const {
 
 void LocalSegment::notify() {
   if (closed_) return;
+  end_catch_up();
   const auto self = shared_from_this();  // the watcher may remove the segment
   if (!watcher_.run()) notify_later();
 }
@@ -163,28 +164,47 @@ void LocalSegment::poison(Error error) {
 void LocalSegment::close(Error reason) {
   closed_ = std::move(reason);
   watch({});
+  end_catch_up();
 }
 
-void LocalSegment::read(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) {
+void LocalSegment::when_caught_up(std::uint64_t max_bytes, io::Task done) {
+  catch_up_.reset();
+  if (has_caught_up(max_bytes)) return done();
+  catch_up_ = std::make_unique<CatchUp>(max_bytes, std::move(done));
+}
+
+/// The flusher leaves less than segment_write_bytes unwritten for as long as it likes.
+bool LocalSegment::has_caught_up(std::uint64_t max_bytes) const {
+  if (closed_ || !status_) return true;
+  return end_.location.position - durable_.position <= max_bytes &&
+         unwritten() < max_bytes + context_->options.segment_write_bytes;
+}
+
+void LocalSegment::end_catch_up() {
+  if (!catch_up_ || !has_caught_up(catch_up_->max_bytes) || context_->gone) return;
+  context_->loop.post([context = context_, ended = std::move(catch_up_)] {
+    if (!context->gone) ended->done();
+  });
+}
+
+void LocalSegment::read_for(ReadPurpose purpose, Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) {
   if (from < base_ || limit > end()) {
     return done(fail(ErrorCode::kOffsetOutOfRange,
                      fmt::format("offsets {} to {}; the segment has {} to {}", from, limit, base_, end())));
   }
   if (from >= limit) return done(Batches{});
   if (from >= written().offset) return done(tail_.read(from, limit, max_bytes));
-  if (limit <= written().offset) return file_->read(from, limit, max_bytes, std::move(done));
-  file_->read(from, written().offset, max_bytes,
+  if (purpose.uncached) {
+    const Offset in_file = std::min(limit, written().offset);
+    return std::make_shared<SegmentRead>(file_, purpose.disk_class, from, in_file, max_bytes, std::move(done))
+        ->start_uncached();
+  }
+  if (limit <= written().offset) return file_->read(purpose.disk_class, from, limit, max_bytes, std::move(done));
+  file_->read(purpose.disk_class, from, written().offset, max_bytes,
               [weak = weak_from_this(), limit, max_bytes, done = std::move(done)](Result<Batches> read) mutable {
                 if (const auto self = weak.lock(); self && read) self->continue_in_tail(*read, limit, max_bytes);
                 done(std::move(read));
               });
-}
-
-void LocalSegment::read_stored(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) {
-  const bool in_file = from >= base_ && limit <= end() && from < std::min(limit, written().offset);
-  if (!in_file) return read(from, limit, max_bytes, std::move(done));
-  std::make_shared<SegmentRead>(file_, from, std::min(limit, written().offset), max_bytes, std::move(done))
-      ->start_uncached();
 }
 
 Status LocalSegment::overwrite(std::uint64_t position, const Batches& batches) {
@@ -245,13 +265,16 @@ void LocalSegment::write_some(std::move_only_function<void(Result<std::uint64_t>
   Batches batches = tail_.next_to_write(written().position, write_limit());
   if (batches.empty()) return done(std::uint64_t{0});
   const std::uint64_t before = written().position;
-  file_->append(std::move(batches), [self = shared_from_this(), before, done = std::move(done)](Status status) mutable {
-    if (!status) return done(fail(status.error()));
-    self->tail_.drop_before(std::min(self->written().position, self->durable_.position));
-    // If the segment was cut meanwhile the file may have less than before.
-    const std::uint64_t after = self->written().position;
-    done(after - std::min(before, after));
-  });
+  const bool is_run = before < flush_state_.run_end;
+  file_->append(std::move(batches), is_run,
+                [self = shared_from_this(), before, done = std::move(done)](Status status) mutable {
+                  if (!status) return done(fail(status.error()));
+                  self->tail_.drop_before(std::min(self->written().position, self->durable_.position));
+                  self->end_catch_up();
+                  // If the segment was cut meanwhile the file may have less than before.
+                  const std::uint64_t after = self->written().position;
+                  done(after - std::min(before, after));
+                });
 }
 
 bool LocalSegment::wants_footer() const {

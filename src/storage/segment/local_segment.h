@@ -56,9 +56,14 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   void set_sync(SyncPolicy policy) override { sync_ = policy; }
   void set_vital() override { vital_ = true; }
   void set_space_use(SpaceUse use) override { space_use_ = use; }
+  void set_copied_by(io::DiskClass disk_class) override { file_->writer().set_class(disk_class); }
+  void expect_readers() override { file_->writer().expect_readers(); }
+  void when_caught_up(std::uint64_t max_bytes, io::Task done) override;
   void watch(std::move_only_function<void()> changed) override { watcher_.set(std::move(changed)); }
-  void read(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) override;
-  void read_stored(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) override;
+  void read(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) override {
+    read_for({}, from, limit, max_bytes, std::move(done));
+  }
+  void read_for(ReadPurpose purpose, Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) override;
   Status overwrite(std::uint64_t position, const Batches& batches) override;
   Result<std::string> mend_index(const SegmentIndex& rebuilt) override;
   std::optional<TimeRange> times() const override;
@@ -108,7 +113,8 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   /// Writes the next batches, up to kSegmentReadBytes; `done` with the bytes written.
   void write_some(std::move_only_function<void(Result<std::uint64_t>)> done);
   void sync(io::Done done) { file_->sync(std::move(done)); }
-  Status sync_name() { return file_->sync_name(); }
+  void sync_name(io::Done done) { file_->sync_name(std::move(done)); }
+  bool is_name_synced() const { return file_->is_name_synced(); }
   /// The next durable batches; see SegmentFile::write_now().
   Result<std::string> write_now() {
     return file_->write_now(tail_.next_to_write(written().position, durable_.position));
@@ -117,6 +123,7 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
     file_->on_synced_together(tail_.next_to_write(written().position, durable_.position));
     tail_.drop_before(written().position);
   }
+  bool is_copy() const { return file_->writer().is_copy(); }
   bool file_failed() const { return file_->failed(); }
   bool wants_footer() const;
   void write_footer(io::Done done);
@@ -135,6 +142,14 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
     kIndexed,  ///< sealed, and the index has its footer, or soon will have
   };
 
+  /// A call of when_caught_up().
+  struct CatchUp {
+    std::uint64_t max_bytes = 0;
+    io::Task done;
+  };
+
+  bool has_caught_up(std::uint64_t max_bytes) const;
+  void end_catch_up();
   void continue_in_tail(Batches& batches, Offset limit, std::size_t max_bytes) const;
   void count_as_durable();
   void notify_later();
@@ -168,6 +183,7 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   Offset weak_durable_end_;   // end of the records that count as durable by the segment's policy, weaker than the WAL's
   std::int64_t first_ms_ = 0;
   SegmentCuts cuts_;
+  std::unique_ptr<CatchUp> catch_up_;
   Status status_;                    // why the segment accepts no appends
   std::optional<Error> closed_;      // why the segment accepts no calls at all
   std::vector<io::Done> callbacks_;  // of promise() and truncate(), in the order of the WAL

@@ -41,26 +41,37 @@ std::uint64_t NeededLogFiles::worth_keeping() const {
   return std::clamp<std::uint64_t>(worth, 1, limits::kWalMaxKeptFiles);
 }
 
-void NeededLogFiles::release() {
+/// `unsynced_before` directories needed a sync when the last syncs of directories began.
+void NeededLogFiles::release(std::size_t unsynced_before) {
   const std::uint64_t open = wal_.first_open_file();
   while (!files_.empty() && files_.begin()->first < open && files_.begin()->second.segments == 0) {
     files_.erase(files_.begin());
   }
   const std::uint64_t needed = first();
-  if (needed <= released_below_ || pause_.armed()) return;
-  // Directories are synced a few at a time, since the loop has other work: thousands of partitions may be new.
-  const auto synced = context_->files.sync_directories(limits::kDirectorySyncsAtOnce);
-  if (synced && !*synced) {
-    pause_ = context_->loop.after(limits::kDirectorySyncPause, [this] { release(); });
-    return;
-  }
-  if (const Status status = synced ? before_release(needed) : fail(synced.error()); !status) {
-    log::error("segment files: {}; the write-ahead log keeps its files", status.error().message());
-    if (status.error().code == ErrorCode::kIo) context_->options.on_write_error(status.error());
-    return;
-  }
+  if (needed <= released_below_ || syncs_directories_ || stopped_) return;
+  // Directories that change as fast as they are synced would keep the files for ever. A few may block the loop.
+  const std::size_t unsynced = context_->files.unsynced_directories().size();
+  const bool keeps_changing = unsynced >= unsynced_before && unsynced <= FileCache::kDirectorySyncsAtOnce;
+  if (unsynced > 0 && !keeps_changing) return sync_directories_first();
+  if (const Status status = before_release(needed); !status) return keep_files(status.error());
   wal_.release_below(needed);
   released_below_ = needed;
+}
+
+/// Thousands of partitions may be new, and the loop has other work.
+void NeededLogFiles::sync_directories_first() {
+  syncs_directories_ = true;
+  const std::size_t unsynced = context_->files.unsynced_directories().size();
+  context_->files.sync_some_directories(context_->queue, [this, unsynced](const Status& synced) {
+    syncs_directories_ = false;
+    if (!synced) return keep_files(synced.error());
+    release(unsynced);
+  });
+}
+
+void NeededLogFiles::keep_files(const Error& error) {
+  log::error("segment files: {}; the write-ahead log keeps its files", error.message());
+  if (error.code == ErrorCode::kIo) context_->options.on_write_error(error);
 }
 
 Status NeededLogFiles::before_release(std::uint64_t number) {

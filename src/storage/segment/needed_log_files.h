@@ -29,7 +29,9 @@ class NeededLogFiles {
   std::uint64_t worth_keeping() const;
 
   /// Releases the WAL files that are not needed, after the names of new segment files are durable.
-  void release();
+  void release() { release(SIZE_MAX); }
+  /// For a clean stop, which releases the files by itself: release() does nothing from now on.
+  void stop() { stopped_ = true; }
   /// Makes durable the other state that only the WAL files below `number` have: the names of segment files, their
   /// lengths, and promises.
   Status before_release(std::uint64_t number);
@@ -45,11 +47,16 @@ class NeededLogFiles {
     std::vector<SegmentPtr> to_sync;  ///< segments with data in it that segments_in() has yet to hand out
   };
 
+  void release(std::size_t unsynced_before);
+  void sync_directories_first();
+  void keep_files(const Error& error);
+
   const std::shared_ptr<SegmentContext> context_;
   WalWriter& wal_;
   std::map<std::uint64_t, File> files_;  // by number
   std::uint64_t released_below_ = 0;
-  io::Timer pause_;  // before the next directories are synced
+  bool syncs_directories_ = false;
+  bool stopped_ = false;
 };
 
 }  // namespace walrus::storage

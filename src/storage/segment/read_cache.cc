@@ -7,10 +7,6 @@
 
 namespace walrus::storage {
 
-namespace {
-constexpr std::size_t kMaxLoadingBytes = 512 * limits::kKiB;
-}
-
 ReadCache::ChunkPtr ReadCache::find(Key key) const {
   const auto found = by_key_.find(key);
   return found == by_key_.end() ? nullptr : found->second;
@@ -47,27 +43,6 @@ void ReadCache::expire() {
   if (!by_age_.empty()) expiry_ = loop_.after(std::chrono::seconds(1), [this] { expire(); });
 }
 
-void ReadCache::begin_load(std::size_t bytes, io::Task start) {
-  queued_loads_.emplace_back(bytes, std::move(start));
-  start_loads();
-}
-
-void ReadCache::end_load(std::size_t bytes) {
-  loading_bytes_ -= bytes;
-  mode_.on_finished(bytes, loop_.turn_time());
-  start_loads();
-}
-
-void ReadCache::start_loads() {
-  while (!queued_loads_.empty() && loading_bytes_ < kMaxLoadingBytes) {
-    auto [bytes, start] = std::move(queued_loads_.front());
-    queued_loads_.pop_front();
-    loading_bytes_ += bytes;
-    mode_.on_started(loop_.turn_time());
-    start();
-  }
-}
-
 void ReadCache::defer(io::Task read_ahead) {
   deferred_.push_back(std::move(read_ahead));
   if (deferral_.armed()) return;
@@ -79,7 +54,6 @@ void ReadCache::defer(io::Task read_ahead) {
 void ReadCache::clear() {
   deferral_.cancel();
   deferred_.clear();
-  queued_loads_.clear();
   expiry_.cancel();
   for (auto chunk = by_age_.begin(); chunk != by_age_.end(); chunk = erase(chunk)) (*chunk)->waiters.clear();
 }

@@ -16,7 +16,6 @@
 
 #include "io/loop.h"
 #include "storage/segment.h"
-#include "storage/segment/read_mode.h"
 
 namespace walrus::storage {
 
@@ -47,22 +46,15 @@ class ReadCache {
   ChunkPtr find(Key key) const;
   /// A chunk for the caller to load. Null when there is no space for it. REQUIRES: find() finds none.
   ChunkPtr add(Key key, std::size_t bytes, bool ahead);
-  /// Runs `start` now, or when earlier loads have ended. Loads are limited because a WAL write waits for all I/O that
-  /// was issued before it. end_load() must follow.
-  void begin_load(std::size_t bytes, io::Task start);
-  void end_load(std::size_t bytes);
   /// Runs `read_ahead` after a short delay: a response should be on its way before the loop reads for the next one.
   void defer(io::Task read_ahead);
   /// Drops all chunks. Waiters and deferred tasks never run.
   void clear();
 
-  ReadMode& mode() { return mode_; }
-
  private:
   using Chunks = std::deque<ChunkPtr>;
   Chunks::iterator erase(Chunks::iterator chunk);
   void expire();
-  void start_loads();
 
   io::Loop& loop_;
   const std::size_t capacity_;
@@ -70,9 +62,6 @@ class ReadCache {
   std::uint64_t last_content_id_ = 0;
   Chunks by_age_;  // the oldest first
   std::map<Key, ChunkPtr> by_key_;
-  std::deque<std::pair<std::size_t, io::Task>> queued_loads_;  // with their bytes, which the capacity bounds
-  std::size_t loading_bytes_ = 0;
-  ReadMode mode_;
   io::Timer expiry_;
   std::vector<io::Task> deferred_;
   io::Timer deferral_;

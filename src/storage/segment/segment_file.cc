@@ -29,7 +29,7 @@ std::string SegmentFile::position_text(std::uint64_t position) const {
 }
 
 Result<SegmentFile::Found> SegmentFile::open() {
-  auto data_file = context_->disk.open(data_path_, {.mode = io::OpenOptions::Mode::kRead}, nullptr);
+  auto data_file = context_->disk.open(data_path_, {.no_read_ahead = true}, nullptr);
   if (!data_file) {
     if (data_file.error().code != ErrorCode::kNotFound) return fail(data_file.error());
     return Found{.end = written_};
@@ -114,103 +114,13 @@ Result<std::optional<IndexFooter>> SegmentFile::read_footer(std::uint64_t data_s
   return footer;
 }
 
-void SegmentFile::complete_later(Status status, io::Done done) {
-  context_->loop.post([context = context_, status = std::move(status), done = std::move(done)]() mutable {
-    if (!context->gone) done(std::move(status));
-  });
-}
-
-/// Only an empty segment may get a new file: for any other segment the file would begin with a hole.
-Result<FileCache::FilePtr> SegmentFile::open_for_writing() {
-  if (written_.position > 0) return context_->files.open(data_path_);
-  return context_->files.open_or_create(layout::topic_directory(context_->directory, key_.partition), data_path_);
-}
-
-Result<std::string> SegmentFile::write_now(const std::vector<SharedBytes>& batches) {
-  WALRUS_ASSIGN(const auto file, open_for_writing());
-  std::string joined;
-  for (const SharedBytes& batch : batches) joined.append(batch.view());
-  WALRUS_TRY(file->write(written_.position, joined));
-  return data_path_;
-}
-
-void SegmentFile::on_synced_together(const std::vector<SharedBytes>& batches) {
-  finish_append(batches, {}, [](const Status&) {});
-  synced_ = written_;
-  context_->lengths.raise(key_, synced_.position);
-}
-
-void SegmentFile::append(std::vector<SharedBytes> batches, io::Done done) {
-  if (failure_) return complete_later(fail(*failure_), std::move(done));
-  auto file = open_for_writing();
-  if (!file && file.error().code == ErrorCode::kNotFound) failure_ = missing_file();
-  if (failure_) return complete_later(fail(*failure_), std::move(done));
-  if (!file) return complete_later(fail(file.error()), std::move(done));
-  dirty_ = *file;
-  const std::uint64_t bytes = total_size(batches);
-  const std::uint64_t whole_blocks = SegmentWrite::whole_blocks(written_.position, bytes);
-  const bool large = whole_blocks > 0 && whole_blocks >= context_->options.segment_direct_bytes;
-  if (large && !direct_) {
-    auto direct =
-        context_->disk.open(data_path_, {.mode = io::OpenOptions::Mode::kReadWrite, .direct = true}, &context_->loop);
-    if (!direct) return complete_later(fail(direct.error()), std::move(done));
-    direct_ = *std::move(direct);
-  }
-  appending_ = true;
-  SegmentWrite::start(context_->buffers, {dirty_, large ? direct_ : nullptr}, written_.position, batches,
-                      [self = shared_from_this(), batches, done = std::move(done)](Status status) mutable {
-                        if (!self->context_->gone) self->finish_append(batches, std::move(status), std::move(done));
-                      });
-}
-
-void SegmentFile::finish_append(const std::vector<SharedBytes>& batches, Status status, io::Done done) {
-  appending_ = false;
-  if (status) {
-    for (const SharedBytes& batch : batches) {
-      const auto header = parse_batch_header(batch.view());
-      WALRUS_ASSERT(header && header->base_offset == written_.offset);
-      if (index_loaded_) index_.note(*header, written_.position);
-      written_ = {header->end_offset(), written_.position + header->size};
-    }
-  } else if (status.error().code != ErrorCode::kDiskFull) {
-    failure_ = status.error();
-  } else if (!dirty_) {  // the segment was removed meanwhile
-  } else if (Status back = dirty_->truncate(written_.position); !back) {
-    // A part of the write may be in the file. A cut before the next attempt would leave it there, past the end.
-    failure_ = std::move(back.error());
-  }
-  done(std::move(status));
-}
-
-void SegmentFile::sync(io::Done done) {
-  if (failure_) return complete_later(fail(*failure_), std::move(done));
-  if (!dirty_) return complete_later({}, std::move(done));
-  dirty_->async_sync(
-      [self = shared_from_this(), file = dirty_, location = written_, done = std::move(done)](Status status) mutable {
-        if (self->context_->gone) return;
-        if (status && self->failure_) status = fail(*self->failure_);  // removed meanwhile, say
-        if (status) status = self->check_name();
-        if (!status) {
-          self->failure_ = status.error();
-          return done(std::move(status));
-        }
-        self->synced_ = location;
-        self->context_->lengths.raise(self->key_, location.position);
-        self->cut_unsynced_ = false;
-        if (self->written_.position == location.position && !self->appending_) {
-          self->dirty_.reset();
-          self->direct_.reset();
-        }
-        self->save_index(std::move(done));
-      });
-}
-
-Status SegmentFile::sync_name() {
-  if (name_synced_) return {};
-  WALRUS_TRY(context_->files.sync_directory(layout::topic_directory(context_->directory, key_.partition)));
-  WALRUS_TRY(context_->files.sync_directory(layout::topics_directory(context_->directory)));
-  name_synced_ = true;
-  return {};
+void SegmentFile::sync_name(io::Done done) {
+  context_->files.sync_names_in(layout::topic_directory(context_->directory, key_.partition), context_->queue,
+                                writer_.disk_class(),
+                                [self = shared_from_this(), done = std::move(done)](Status synced) mutable {
+                                  if (synced) self->name_synced_ = true;
+                                  done(std::move(synced));
+                                });
 }
 
 /// Notices when somebody has removed the file. Writes and syncs still succeed then, but it vanishes when closed.
@@ -275,25 +185,27 @@ void SegmentFile::write_index(std::size_t to, const std::string& footer, io::Don
                          auto synced = [self, file, done = std::move(done)](Status result) mutable {
                            if (!self->context_->gone) done(std::move(result));
                          };
-                         file->async_sync(std::move(synced));
+                         self->context_->queue.sync(self->writer_.disk_class(), *file,
+                                                    io::DiskCost::of_transfer(at + bytes.size()), std::move(synced));
                        });
 }
 
-void SegmentFile::read(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) {
-  if (index_loaded_) return CachedRead::start(shared_from_this(), from, limit, max_bytes, std::move(done));
-  load_index([self = shared_from_this(), from, limit, max_bytes, done = std::move(done)]() mutable {
-    CachedRead::start(self, from, limit, max_bytes, std::move(done));
-  });
+void SegmentFile::read(io::DiskClass disk_class, Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) {
+  if (index_loaded_) return CachedRead::start(shared_from_this(), disk_class, from, limit, max_bytes, std::move(done));
+  load_index(disk_class,
+             [self = shared_from_this(), disk_class, from, limit, max_bytes, done = std::move(done)]() mutable {
+               CachedRead::start(self, disk_class, from, limit, max_bytes, std::move(done));
+             });
 }
 
 void SegmentFile::find_time(std::int64_t timestamp_ms, std::move_only_function<void(Offset)> done) {
   if (index_loaded_) return done(index_.find_time(timestamp_ms).offset);
-  load_index([self = shared_from_this(), timestamp_ms, done = std::move(done)]() mutable {
+  load_index(io::DiskClass::kReads, [self = shared_from_this(), timestamp_ms, done = std::move(done)]() mutable {
     done(self->index_.find_time(timestamp_ms).offset);
   });
 }
 
-void SegmentFile::load_index(io::Task then) {
+void SegmentFile::load_index(io::DiskClass disk_class, io::Task then) {
   auto file = context_->files.open(index_path_);
   const auto size = file ? (*file)->size() : Result<std::uint64_t>(fail(file.error()));
   if (!size) {
@@ -303,14 +215,14 @@ void SegmentFile::load_index(io::Task then) {
     return then();
   }
   auto bytes = std::make_shared<std::string>(*size, '\0');
-  (*file)->async_read(0, bytes->data(), bytes->size(),
-                      [self = shared_from_this(), file = *file, bytes, then = std::move(then)](auto read) mutable {
-                        if (self->context_->gone) return;
-                        if (read && !std::exchange(self->index_loaded_, true)) {
-                          (void)self->index_.decode(bytes->substr(0, *read));
-                        }
-                        then();
-                      });
+  context_->queue.read(disk_class, **file, 0, bytes->data(), bytes->size(),
+                       [self = shared_from_this(), file = *file, bytes, then = std::move(then)](auto read) mutable {
+                         if (self->context_->gone) return;
+                         if (read && !std::exchange(self->index_loaded_, true)) {
+                           (void)self->index_.decode(bytes->substr(0, *read));
+                         }
+                         then();
+                       });
 }
 
 Status SegmentFile::load_index_now() {
@@ -324,16 +236,7 @@ Status SegmentFile::load_index_now() {
 
 OffsetPosition SegmentFile::locate(Offset offset) const {
   const IndexEntry entry = index_.find(offset);
-  OffsetPosition best{entry.offset, entry.position};
-  for (const OffsetPosition& location : recent_) {
-    if (location.offset <= offset && location.offset > best.offset) best = location;
-  }
-  return best;
-}
-
-void SegmentFile::remember(OffsetPosition location) {
-  recent_[next_recent_] = location;
-  next_recent_ = (next_recent_ + 1) % recent_.size();
+  return read_ends_.nearest(offset, {entry.offset, entry.position});
 }
 
 Status SegmentFile::remove() {
@@ -341,7 +244,7 @@ Status SegmentFile::remove() {
   failure_ = Error{ErrorCode::kNotFound, data_path_ + " was removed"};
   context_->lengths.lower(key_, 0);
   dirty_.reset();
-  direct_.reset();
+  writer_.close();
   Status result;
   for (const std::string& path : {data_path_, index_path_, layout::segment_suspect(context_->directory, key_)}) {
     context_->files.forget(path);

@@ -7,25 +7,27 @@
 //
 // Failure: after a failed write or sync nothing is written to the file any more, because nobody knows what the kernel
 // still has of it. That also applies after a sync that finds the file's name gone (kNotFound). Only a write that finds
-// no space can be retried. A read that meets damaged bytes fails with kCorrupt, file and position; the batches before
-// and after them stay readable.
+// no space, or no file descriptor, can be retried. A read that meets damaged bytes fails with kCorrupt, file and
+// position; the batches before and after them stay readable.
 //
 // Loop thread only. Completions do nothing once the shard's store is gone.
 #pragma once
 
-#include <array>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "io/disk_queue.h"
 #include "io/file.h"
 #include "storage/lengths/shard_lengths.h"
 #include "storage/options.h"
 #include "storage/promises/shard_promises.h"
 #include "storage/segment.h"
 #include "storage/segment/file_cache.h"
+#include "storage/segment/page_writer.h"
 #include "storage/segment/read_cache.h"
+#include "storage/segment/read_ends.h"
 #include "storage/segment/segment_index.h"
 #include "storage/segment/segment_scan.h"
 #include "storage/segment/segment_write.h"
@@ -42,6 +44,7 @@ struct SegmentContext {
   ShardPromises promises;
   ShardLengths lengths;
   std::shared_ptr<WriteBuffers> buffers = std::make_shared<WriteBuffers>();
+  io::DiskQueue queue{loop, options.scheduler};
   ReadCache read_cache{loop, options.read_cache_bytes};
   Status takes_appends = {};  ///< ShardStore::refuse_appends()
   bool gone = false;
@@ -79,12 +82,17 @@ class SegmentFile : public std::enable_shared_from_this<SegmentFile> {
   /// There was no sync() since the last cut(). Meanwhile synced() is at the beginning of the segment.
   bool cut_unsynced() const { return cut_unsynced_; }
 
-  /// Writes batches at the end of the file. REQUIRES: no other append() is in flight. A sync() may be.
-  void append(std::vector<SharedBytes> batches, io::Done done);
+  PageWriter& writer() { return writer_; }
+
+  /// Writes batches at the end of the file. `is_run`: a sync() follows at once, and writers wait for it. REQUIRES: no
+  /// other append() is in flight. A sync() may be.
+  void append(std::vector<SharedBytes> batches, bool is_run, io::Done done);
   /// Makes everything durable that was written before the call. REQUIRES: no sync() or complete() is in flight.
   void sync(io::Done done);
-  /// Blocking the first time. Makes the name of the file durable. REQUIRES: something was written.
-  Status sync_name();
+  /// Makes the name of the file durable. On success `done` may run before the call returns. REQUIRES: something was
+  /// written.
+  void sync_name(io::Done done);
+  bool is_name_synced() const { return name_synced_; }
   /// Blocking. Writes batches at the end of the file and returns its path, for Disk::sync_together(). They count as
   /// written only after on_synced_together(); without it append() writes them again. REQUIRES: all is synced, and only
   /// reads are in flight.
@@ -101,7 +109,7 @@ class SegmentFile : public std::enable_shared_from_this<SegmentFile> {
   Status cut(OffsetPosition to);
 
   /// As Segment::read(), for the batches in the file.
-  void read(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done);
+  void read(io::DiskClass disk_class, Offset from, Offset limit, std::size_t max_bytes, BatchesDone done);
 
   /// Where to start looking for the first record at or after this time.
   void find_time(std::int64_t timestamp_ms, std::move_only_function<void(Offset)> done);
@@ -131,11 +139,10 @@ class SegmentFile : public std::enable_shared_from_this<SegmentFile> {
   Error missing_file() const;
   void save_index(io::Done done);
   void write_index(std::size_t to, const std::string& footer, io::Done done);
-  void load_index(io::Task then);
+  void load_index(io::DiskClass disk_class, io::Task then);
   Status load_index_now();
   Status cut_files(OffsetPosition to);
   OffsetPosition locate(Offset offset) const;
-  void remember(OffsetPosition location);
 
   const std::shared_ptr<SegmentContext> context_;
   const SegmentKey key_;
@@ -146,8 +153,8 @@ class SegmentFile : public std::enable_shared_from_this<SegmentFile> {
   std::uint64_t content_id_ = context_->read_cache.new_content_id();
   OffsetPosition written_;
   OffsetPosition synced_;
-  FileCache::FilePtr dirty_;          // the open file while it holds writes that are not synced
-  std::shared_ptr<io::File> direct_;  // the data file again, opened to bypass the page cache
+  FileCache::FilePtr dirty_;  // the open file while it holds writes that are not synced
+  PageWriter writer_{*context_, data_path_};
   bool appending_ = false;
   bool name_synced_ = false;
   bool cut_unsynced_ = false;
@@ -156,10 +163,7 @@ class SegmentFile : public std::enable_shared_from_this<SegmentFile> {
   SegmentIndex index_;
   bool index_loaded_ = true;     // false for a sealed segment until a read needs the index
   std::size_t index_saved_ = 0;  // entries that the index file has; 0: the file is written anew
-
-  // Where recent reads ended: a reader that continues there needs no walk from an index entry.
-  std::array<OffsetPosition, 4> recent_{};
-  std::size_t next_recent_ = 0;
+  ReadEnds read_ends_;
 };
 
 }  // namespace walrus::storage

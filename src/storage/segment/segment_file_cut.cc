@@ -55,7 +55,7 @@ Status SegmentFile::cut_files(OffsetPosition to) {
   written_ = to;
   synced_ = {base_, 0};
   cut_unsynced_ = true;
-  recent_ = {};
+  read_ends_ = {};
   content_id_ = context_->read_cache.new_content_id();
   index_.cut(to.position);
   const IndexEntry last = index_.last_before(to.position);

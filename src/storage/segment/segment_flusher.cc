@@ -15,12 +15,6 @@ namespace {
 constexpr std::uint64_t kSegmentBlocksBytes = 3 * limits::kDirectAlignment;
 /// Inodes for a segment's file and its directory. An index file is created only while there is space.
 constexpr std::uint64_t kSegmentInodes = 2;
-/// With this many bytes on their way to the WAL, writers want throughput: a slow flusher would only make the WAL grow.
-constexpr std::uint64_t kBulkBytes = 256 * limits::kKiB;
-/// With this many segments waiting, each write is small and cheap, and writes that go together share system calls.
-constexpr std::size_t kManyWaitingSegments = 512;
-/// For each this many queued writes and syncs, one more flush may be in flight.
-constexpr std::size_t kQueuedPerFlush = 128;
 constexpr auto kSealedDelay = std::chrono::seconds(2);
 constexpr auto kSealedPause = std::chrono::milliseconds(20);
 
@@ -115,9 +109,10 @@ void SegmentFlusher::write_run(const SegmentPtr& segment, std::uint64_t end) {
   want_sync(segment);
 }
 
-void SegmentFlusher::no_longer_deferred(std::uint64_t bytes) {
+void SegmentFlusher::no_longer_deferred(std::uint64_t bytes, bool of_copy) {
   const bool was_behind = behind();
   deferred_bytes_ -= bytes;
+  if (!of_copy) awaited_bytes_ -= bytes;
   if (was_behind && !behind() && caught_up_) caught_up_();
 }
 
@@ -156,22 +151,23 @@ void SegmentFlusher::enqueue_sync(const SegmentPtr& segment) {
   to_sync_.push_back(segment);
 }
 
-/// A WAL write waits for all I/O that was issued before it. So few segment flushes run at a time, as long as they keep
-/// up and nobody waits for them.
-std::size_t SegmentFlusher::flushes_at_once() const {
-  const bool awaited = deferred_bytes_ > 0 || !when_flushed_.empty() || context_->files.at_limit();
-  const bool lags = unwritten_bytes_ > 2 * context_->options.max_unwritten_bytes ||
-                    wal_.first_open_file() - log_files_.first() > log_files_.worth_keeping() + 1;
-  const bool bulk = wal_.in_flight_bytes() >= kBulkBytes || waiting_.size() >= kManyWaitingSegments;
-  if (awaited || lags || bulk) return limits::kSegmentFlushesInFlight;
-  return std::min(1 + (to_write_.size() + to_sync_.size()) / kQueuedPerFlush, limits::kSegmentFlushesInFlight);
+/// How much may be in flight without a turn in the disk's scheduler. It grows with the backlog, so that the writers
+/// slow down gradually, long before admit() refuses them.
+std::uint64_t SegmentFlusher::urgent_bytes() const {
+  if (awaited_bytes_ > 0 || !when_flushed_.empty() || context_->files.at_limit()) return UINT64_MAX;
+  const EngineOptions& options = context_->options;
+  const std::uint64_t usual = std::min(waiting_.size() * options.segment_write_bytes, options.max_unwritten_bytes);
+  const std::uint64_t files = wal_.first_open_file() - log_files_.first();
+  const std::uint64_t overdue_files = files - std::min(files, log_files_.worth_keeping() + 1);
+  return (unwritten_bytes_ - std::min(unwritten_bytes_, usual)) / 2 + overdue_files * limits::kMiB;
 }
 
 void SegmentFlusher::run() {
+  context_->queue.set_urgent_flush_bytes(urgent_bytes());
   const auto may_write = [this] {
     // At the limit of open files, syncs go first: a sync lets a file be closed, while writes open more.
     const bool files_to_come = syncing_ > 0 || !to_sync_.empty();
-    return writing_ < flushes_at_once() && !(files_to_come && context_->files.at_limit());
+    return writing_ < limits::kSegmentFlushesInFlight && !(files_to_come && context_->files.at_limit());
   };
   while (!to_write_.empty() && may_write()) {
     const SegmentPtr segment = std::move(to_write_.front());
@@ -180,7 +176,7 @@ void SegmentFlusher::run() {
     ++writing_;
     write(segment);
   }
-  while (syncing_ < flushes_at_once() && !to_sync_.empty()) {
+  while (syncing_ < limits::kSegmentFlushesInFlight && !to_sync_.empty()) {
     const SegmentPtr segment = std::move(to_sync_.front());
     to_sync_.pop_front();
     segment->flush_state().syncing = FlushState::Work::kRunning;
@@ -211,6 +207,11 @@ void SegmentFlusher::on_written(const SegmentPtr& segment, Result<std::uint64_t>
   } else if (!state.forgotten) {
     // The segment's file stays open until the next sync.
     const bool much = segment->written().position - segment->synced().position >= limits::kSegmentSyncBytes;
+    if (context_->files.at_limit() && few_files_.due("files", context_->loop.now())) {
+      log::warn(
+          "more segments are being written than may have their files open, so each write is synced; raise the "
+          "limit of open files (ulimit -n, LimitNOFILE) to four times the active partitions");
+    }
     if (much || context_->files.at_limit()) state.sync_goal = segment->written().position;
     drop_synced_marks(*segment);
     enqueue_write(segment);

@@ -6,7 +6,8 @@
 //   - a complete WAL file still holds data of it, it is sealed, or the WAL is quiet. Then it is also synced;
 //   - a run of it bypasses the WAL (wal_bypass.h). That is synced as well.
 // It is synced, too, once kSegmentSyncBytes were written since the last sync. Writes continue during a sync. At most
-// kSegmentFlushesInFlight writes are in flight, and as many syncs.
+// kSegmentFlushesInFlight writes are in flight, and as many syncs. They wait for their turn in the disk's scheduler,
+// but less and less so as the flusher falls behind, and not at all while writers wait for it.
 //
 // Failure: when somebody has removed a segment's file the segment is poisoned, and the WAL is not kept for it. Without
 // space (kDiskFull) the data stays in memory and in the WAL; once there is too much of it, admit() refuses appends and
@@ -22,6 +23,7 @@
 #include <optional>
 #include <vector>
 
+#include "io/log_rate_limiter.h"
 #include "storage/segment/local_segment.h"
 #include "storage/segment/needed_log_files.h"
 #include "storage/volume.h"
@@ -60,9 +62,12 @@ class SegmentFlusher {
   void write_run(const SegmentPtr& segment, std::uint64_t end);
   /// Whether a new run would be written without a long wait.
   bool takes_runs() const { return !no_space_ && to_write_.size() + to_sync_.size() <= limits::kWalBypassMaxFlushes; }
-  /// Batches that WalBypass holds back count towards the limit of unwritten bytes.
-  void on_deferred(std::uint64_t bytes) { deferred_bytes_ += bytes; }
-  void no_longer_deferred(std::uint64_t bytes);
+  /// Batches that WalBypass holds back count towards the limit of unwritten bytes. No writer waits for those of a copy.
+  void on_deferred(std::uint64_t bytes, bool of_copy) {
+    deferred_bytes_ += bytes;
+    if (!of_copy) awaited_bytes_ += bytes;
+  }
+  void no_longer_deferred(std::uint64_t bytes, bool of_copy);
   /// `progress` runs each time a write or sync was queued or has ended.
   void on_progress(io::Task progress) { progress_ = std::move(progress); }
 
@@ -86,7 +91,7 @@ class SegmentFlusher {
  private:
   void enqueue_write(const SegmentPtr& segment);
   void enqueue_sync(const SegmentPtr& segment);
-  std::size_t flushes_at_once() const;
+  std::uint64_t urgent_bytes() const;
   void run();
   void write(const SegmentPtr& segment);
   void on_written(const SegmentPtr& segment, Result<std::uint64_t> bytes);
@@ -119,7 +124,9 @@ class SegmentFlusher {
   std::size_t syncing_ = 0;        // syncs in flight
   std::uint64_t unwritten_bytes_ = 0;
   std::uint64_t deferred_bytes_ = 0;
-  std::uint64_t owed_files_ = 0;  // segments with FlushState::owes_file
+  std::uint64_t awaited_bytes_ = 0;  // the part of deferred_bytes_ that writers wait for
+  std::uint64_t owed_files_ = 0;     // segments with FlushState::owes_file
+  io::LogRateLimiter few_files_;
   io::Task caught_up_;
   io::Task progress_;
   std::optional<Error> no_space_;    // the error of a write, until one succeeds

@@ -8,14 +8,19 @@
 
 namespace walrus::storage {
 
-SegmentRead::SegmentRead(std::shared_ptr<SegmentFile> segment, Offset from, Offset limit, std::size_t max_bytes,
-                         BatchesDone done)
-    : segment_(std::move(segment)), from_(from), limit_(limit), max_bytes_(max_bytes), done_(std::move(done)) {}
+SegmentRead::SegmentRead(std::shared_ptr<SegmentFile> segment, io::DiskClass disk_class, Offset from, Offset limit,
+                         std::size_t max_bytes, BatchesDone done)
+    : segment_(std::move(segment)),
+      class_(disk_class),
+      from_(from),
+      limit_(limit),
+      max_bytes_(max_bytes),
+      done_(std::move(done)) {}
 
 void SegmentRead::start_uncached() {
   uncached_ = true;
   if (segment_->index_loaded_) return start();
-  segment_->load_index([self = shared_from_this()] { self->start(); });
+  segment_->load_index(class_, [self = shared_from_this()] { self->start(); });
 }
 
 void SegmentRead::start() {
@@ -42,15 +47,17 @@ void SegmentRead::read_piece(std::size_t size) {
   size = std::max(needed_, std::clamp(size, kMin, limits::kSegmentReadBytes));
   size = static_cast<std::size_t>(std::min<std::uint64_t>(size, end_ - location_.position));
   auto on_read = [self = shared_from_this(), size](const Result<SharedBytes>& read) { self->on_piece(read, size); };
-  if (uncached_) return read_direct(file_, location_.position, size, std::move(on_read));
+  io::DiskQueue& queue = segment_->context_->queue;
+  if (uncached_) return read_direct(queue, class_, file_, location_.position, size, std::move(on_read));
   auto memory = std::make_shared_for_overwrite<char[]>(size);
   char* into = memory.get();
-  file_->async_read(location_.position, into, size,
-                    [memory = std::move(memory), on_read = std::move(on_read)](Result<std::size_t> read) mutable {
-                      if (!read) return on_read(fail(read.error()));
-                      const std::string_view view(memory.get(), *read);
-                      on_read(SharedBytes(std::move(memory), view));
-                    });
+  auto on_bytes = [memory = std::move(memory), on_read = std::move(on_read)](Result<std::size_t> read) mutable {
+    if (!read) return on_read(fail(read.error()));
+    const std::string_view view(memory.get(), *read);
+    on_read(SharedBytes(std::move(memory), view));
+  };
+  const bool reads_on = sequential_ && location_.position + size < end_;
+  queue.read(class_, *file_, location_.position, into, size, std::move(on_bytes), reads_on);
 }
 
 /// The file was cut while this read was in flight, or another program has changed it.
@@ -120,9 +127,10 @@ std::unexpected<Error> SegmentRead::damaged(const std::string& what) const {
 void SegmentRead::finish(Status status) {
   if (!status && is_fault_of_file(status.error())) segment_->context_->options.on_read_error(segment_->key_);
   if (!status) return done_(fail(status.error()));
-  segment_->remember(location_);
-  // The kernel cannot tell that this reader reads in order, since several readers share the file's handle.
-  if (sequential_ && !uncached_ && location_.position < end_) {
+  segment_->read_ends_.add(location_);
+  // An embedded store has no read cache to read ahead into, and uses the page cache.
+  const bool has_read_cache = segment_->context_->options.read_cache_bytes > 0;
+  if (sequential_ && !uncached_ && !has_read_cache && location_.position < end_) {
     file_->will_read(location_.position,
                      std::min<std::uint64_t>(end_ - location_.position, limits::kSegmentReadAheadBytes));
   }

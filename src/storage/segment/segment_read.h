@@ -10,9 +10,10 @@ namespace walrus::storage {
 
 class SegmentRead : public std::enable_shared_from_this<SegmentRead> {
  public:
-  SegmentRead(std::shared_ptr<SegmentFile> segment, Offset from, Offset limit, std::size_t max_bytes, BatchesDone done);
+  SegmentRead(std::shared_ptr<SegmentFile> segment, io::DiskClass disk_class, Offset from, Offset limit,
+              std::size_t max_bytes, BatchesDone done);
   void start();
-  /// For Segment::read_stored().
+  /// For ReadPurpose::uncached.
   void start_uncached();
 
  private:
@@ -25,6 +26,7 @@ class SegmentRead : public std::enable_shared_from_this<SegmentRead> {
   void finish(Status status);
 
   const std::shared_ptr<SegmentFile> segment_;
+  const io::DiskClass class_;
   const Offset from_;
   const Offset limit_;
   const std::size_t max_bytes_;

@@ -59,7 +59,8 @@ SegmentWrite::SegmentWrite(std::shared_ptr<WriteBuffers> buffers, Files files, s
       batches_(std::move(batches)),
       done_(std::move(done)) {}
 
-/// One write for all batches. A single batch is not copied.
+/// A single batch is not copied. No write is larger than a piece of the disk's scheduler: the kernel would keep it in a
+/// larger folio, which it can only write back as a whole.
 void SegmentWrite::write_cached(const Ptr& self, std::uint64_t position) {
   if (self->batches_.size() > 1) {
     std::string joined;
@@ -67,7 +68,15 @@ void SegmentWrite::write_cached(const Ptr& self, std::uint64_t position) {
     for (const SharedBytes& batch : self->batches_) joined.append(batch.view());
     self->batches_ = {SharedBytes(std::move(joined))};
   }
-  issue(self, *self->files_.cached, position, self->batches_.front().view());
+  const std::uint64_t piece = self->files_.queue.scheduler().piece_bytes();
+  std::string_view rest = self->batches_.front().view();
+  while (rest.size() > piece) {
+    const std::size_t length = piece - position % piece;
+    issue_cached(self, position, rest.substr(0, length));
+    position += length;
+    rest.remove_prefix(length);
+  }
+  issue_cached(self, position, rest);
 }
 
 /// Each byte has the same position within its block in the buffer as in the file.
@@ -87,15 +96,18 @@ void SegmentWrite::write_direct(const Ptr& self, std::uint64_t position) {
     return std::string_view(self->buffer_.data() + (begin - first_block), static_cast<std::size_t>(end - begin));
   };
   const Body body = body_of(position, bytes);
-  issue(self, *self->files_.direct, body.begin, part(body.begin, body.end));
-  if (position < body.begin) issue(self, *self->files_.cached, position, part(position, body.begin));
+  const Files& files = self->files_;
+  ++self->parts_;
+  files.queue.write(files.disk_class, *files.direct, body.begin, part(body.begin, body.end),
+                    [self](Status status) { self->part_done(std::move(status)); });
+  if (position < body.begin) issue_cached(self, position, part(position, body.begin));
   const std::uint64_t end = position + bytes;
-  if (body.end < end) issue(self, *self->files_.cached, body.end, part(body.end, end));
+  if (body.end < end) issue_cached(self, body.end, part(body.end, end));
 }
 
-void SegmentWrite::issue(const Ptr& self, io::File& file, std::uint64_t position, std::string_view bytes) {
+void SegmentWrite::issue_cached(const Ptr& self, std::uint64_t position, std::string_view bytes) {
   ++self->parts_;
-  file.async_write(position, bytes, [self](Status status) { self->part_done(std::move(status)); });
+  self->files_.cached->async_write(position, bytes, [self](Status status) { self->part_done(std::move(status)); });
 }
 
 /// Completions come after start() has returned, so no part is done before all are issued.

@@ -2,7 +2,7 @@
 //
 // Small batches are joined, and written through the page cache. A large write bypasses it: O_DIRECT writes the whole
 // blocks from an aligned buffer, which is reused. The page cache would cost a new page and a second copy for each 4
-// KiB, and would hold back the disk's work until a sync asks for all of it at once. The first and the last bytes, which
+// KiB. The first and the last bytes, which
 // fill only a part of a block, still go through the page cache, which has the rest of those blocks. No block is written
 // in both ways at once.
 //
@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "io/disk_queue.h"
 #include "io/file.h"
 #include "storage/aligned_buffer.h"
 
@@ -34,6 +35,8 @@ class WriteBuffers {
 class SegmentWrite {
  public:
   struct Files {
+    io::DiskQueue& queue;  ///< for the direct write
+    io::DiskClass disk_class;
     std::shared_ptr<io::File> cached;
     std::shared_ptr<io::File> direct;  ///< null: everything goes through the page cache
   };
@@ -51,7 +54,7 @@ class SegmentWrite {
   using Ptr = std::shared_ptr<SegmentWrite>;
   static void write_cached(const Ptr& self, std::uint64_t position);
   static void write_direct(const Ptr& self, std::uint64_t position);
-  static void issue(const Ptr& self, io::File& file, std::uint64_t position, std::string_view bytes);
+  static void issue_cached(const Ptr& self, std::uint64_t position, std::string_view bytes);
   void part_done(Status status);
 
   const std::shared_ptr<WriteBuffers> spare_buffers_;

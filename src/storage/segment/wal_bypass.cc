@@ -1,12 +1,24 @@
 #include "storage/segment/wal_bypass.h"
 
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <utility>
 
 #include "base/limits.h"
 
 namespace walrus::storage {
+namespace {
+
+// Fractions of EngineOptions::saturated_bypass_bytes.
+/// Clients have few batches of a partition in flight, so holding smaller ones back would only delay them.
+constexpr std::size_t kSmallestBatchDivisor = 32;
+/// A smaller run takes a volume longer for its operations than the WAL does for the bytes.
+constexpr std::size_t kSmallestRunDivisor = 3;
+/// A segment that gets no further batch for this long stops gathering.
+constexpr auto kGatherTime = std::chrono::milliseconds(5);
+
+}  // namespace
 
 WalBypass::WalBypass(std::shared_ptr<SegmentContext> context, WalWriter& wal, SegmentFlusher& flusher)
     : context_(std::move(context)), wal_(wal), flusher_(flusher) {
@@ -17,20 +29,34 @@ Status WalBypass::append(WalEntry entry) {
   WALRUS_TRY(wal_.admit(entry));
   const bool may_defer = entry.kind == wal::EntryKind::kBatch && entry.sync.always() && !entry.vital;
   if (!may_defer) fall_back(entry.key);
-  if (!may_defer || !(deferred_.contains(entry.key) || begins_run(entry))) {
+  if (!may_defer || !(deferred_.contains(entry.key) || may_begin_run(entry))) {
     wal_.append(std::move(entry));
     return {};
   }
   Deferred& deferred = deferred_[entry.key];
-  flusher_.on_deferred(entry.batch.size());
+  if (deferred.batches.empty()) deferred.of_copy = entry.segment->is_copy();
+  flusher_.on_deferred(entry.batch.size(), deferred.of_copy);
+  deferred.last_added = context_->loop.turn_time();
   deferred.batches.push_back(std::move(entry));
   wake();
   return {};
 }
 
-bool WalBypass::begins_run(const WalEntry& batch) const {
+/// A small run costs the disk more operations than the WAL's shared writes, and the processor more time. It pays only
+/// where the second write of each byte is what holds the writers back.
+bool WalBypass::saves_bandwidth() const {
   const EngineOptions& options = context_->options;
-  if (batch.batch.size() < options.wal_bypass_bytes || !enabled_ || !options.sync.always()) return false;
+  const io::TimePoint now = context_->loop.turn_time();
+  return options.wal_scheduler == options.scheduler && options.scheduler->is_saturated(now) &&
+         !options.scheduler->is_fast(now);
+}
+
+bool WalBypass::may_begin_run(const WalEntry& batch) const {
+  const EngineOptions& options = context_->options;
+  if (!enabled_ || !options.sync.always()) return false;
+  const std::size_t bytes = batch.batch.size();
+  const bool may_add_up = bytes >= options.saturated_bypass_bytes / kSmallestBatchDivisor && saves_bandwidth();
+  if (bytes < options.wal_bypass_bytes && !may_add_up && !batch.segment->is_copy()) return false;
   // A batch must not survive a power cut that loses the promise before it.
   if (batch.segment->has_callbacks()) return false;
   const auto excluded = highest_excluded_.find(batch.key.partition);
@@ -60,8 +86,7 @@ void WalBypass::advance(Deferred& deferred) {
   const auto segment = deferred.batches.front().segment;
   if (!segment->status()) return fall_back(deferred);
   while (deferred.batches.front().end_position() <= segment->synced().position) {
-    // The error is reported when the WAL tries to release the batches.
-    if (!segment->sync_name()) return fall_back(deferred);
+    if (!segment->is_name_synced()) return sync_name(deferred);
     WalEntry reference = take_first(deferred);
     reference.kind = wal::EntryKind::kReference;
     reference.position = reference.end_position();
@@ -71,8 +96,33 @@ void WalBypass::advance(Deferred& deferred) {
   }
   if (!flusher_.takes_runs()) return fall_back(deferred);
   if (deferred.batches.front().position < segment->flush_state().run_end) return;  // its run is being written
-  if (deferred.bytes() < context_->options.wal_bypass_bytes) return fall_back(deferred);
-  start_run(deferred);
+  if (deferred.bytes() >= context_->options.wal_bypass_bytes) return start_run(deferred);
+  if (deferred.of_copy || !saves_bandwidth()) return fall_back(deferred);
+  gather(deferred);
+}
+
+/// A reference must not outlive the name of the file that it points into.
+void WalBypass::sync_name(Deferred& deferred) {
+  if (std::exchange(deferred.syncs_name, true)) return;
+  const WalEntry& first = deferred.batches.front();
+  first.segment->sync_name(guard_.wrap([this, key = first.key](const Status& synced) {
+    // The error is reported when the WAL tries to release the batches. It never comes before sync_name() has returned.
+    if (!synced) return fall_back(key);
+    if (const auto waiting = deferred_.find(key); waiting != deferred_.end()) waiting->second.syncs_name = false;
+    wake();
+  }));
+}
+
+/// The disk has a long queue, so a short wait for more batches costs their writer little.
+void WalBypass::gather(Deferred& deferred) {
+  const std::size_t full_bytes = context_->options.saturated_bypass_bytes;
+  if (deferred.bytes() >= full_bytes) return start_run(deferred);
+  const WalEntry& first = deferred.batches.front();
+  if (first.segment->durable().position < first.position) return;  // wake() follows when those batches are durable
+  if (context_->loop.turn_time() - deferred.last_added >= kGatherTime) {
+    return deferred.bytes() >= full_bytes / kSmallestRunDivisor ? start_run(deferred) : fall_back(deferred);
+  }
+  if (!gathering_.armed()) gathering_ = context_->loop.after(kGatherTime, [this] { wake(); });
 }
 
 void WalBypass::start_run(Deferred& deferred) {
@@ -113,7 +163,7 @@ void WalBypass::fall_back(Deferred& deferred) {
 WalEntry WalBypass::take_first(Deferred& deferred) {
   WalEntry batch = std::move(deferred.batches.front());
   deferred.batches.pop_front();
-  flusher_.no_longer_deferred(batch.batch.size());
+  flusher_.no_longer_deferred(batch.batch.size(), deferred.of_copy);
   return batch;
 }
 

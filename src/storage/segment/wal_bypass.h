@@ -7,6 +7,11 @@
 //   2. The flusher writes the run to the segment's file and syncs it. The WAL keeps the reference until then.
 //   3. The WAL gets a reference in place of each batch. The batch is durable when its reference is.
 //
+// Smaller batches are held back, too, and make a run if there are enough of them:
+//   - those of a copy (Segment::set_copied_by()), until the end of the loop's turn;
+//   - while the disk's bandwidth limits the writers, any batch of some KiB, for a moment, and until the segment's
+//     batches before it are durable.
+//
 // Fallback: held-back batches can enter the WAL at any time, even while they are written to the file. They do so if
 // they are too small for a run, if an entry of another kind follows, or if the flusher is busy or finds no space.
 //
@@ -48,13 +53,19 @@ class WalBypass {
   /// The batches of one segment that the WAL has no entry for yet.
   struct Deferred {
     std::deque<WalEntry> batches;
+    io::TimePoint last_added;
+    bool of_copy = false;
+    bool syncs_name = false;
     bool awaits_reference = false;  ///< the reference of step 1 is not durable yet
 
     std::uint64_t bytes() const { return batches.back().end_position() - batches.front().position; }
   };
 
-  bool begins_run(const WalEntry& batch) const;
+  bool may_begin_run(const WalEntry& batch) const;
+  bool saves_bandwidth() const;
   void advance(Deferred& deferred);
+  void sync_name(Deferred& deferred);
+  void gather(Deferred& deferred);
   void start_run(Deferred& deferred);
   void fall_back(Deferred& deferred);
   void fall_back(SegmentKey key);
@@ -67,6 +78,7 @@ class WalBypass {
   std::map<PartitionId, SegmentId> highest_excluded_;
   bool enabled_ = false;
   bool wake_posted_ = false;
+  io::Timer gathering_;
   io::CallbackGuard guard_;
 };
 

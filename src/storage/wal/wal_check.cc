@@ -34,7 +34,7 @@ Result<std::size_t> pass_groups(const LiveFile& file, std::string_view bytes, st
   return 0;
 }
 
-io::Flow<Status> check_live_file(io::Loop& loop, io::Disk& disk, const WalWriter& wal, io::RateLimit& limit,
+io::Flow<Status> check_live_file(io::Loop& loop, io::Disk& disk, const WalWriter& wal, io::DiskQueue& queue,
                                  LiveFile file) {
   if (!is_still_live(wal, file)) co_return Status();
   auto opened = disk.open(file.path, {.direct = true}, &loop);
@@ -46,25 +46,24 @@ io::Flow<Status> check_live_file(io::Loop& loop, io::Disk& disk, const WalWriter
   std::size_t needed = 0;
   for (std::uint64_t position = 0; position < file.end;) {
     const std::size_t size = std::min<std::uint64_t>(std::max(needed, limits::kRepairChunkBytes), file.end - position);
-    const auto piece =
-        co_await io::completion<Result<SharedBytes>>([&](auto done) { read_direct(handle, position, size, done); });
+    const auto piece = co_await io::completion<Result<SharedBytes>>(
+        [&](auto done) { read_direct(queue, io::DiskClass::kScrub, handle, position, size, done); });
     if (!is_still_live(wal, file)) break;  // it may have been reused
     if (!piece) co_return fail(piece.error());
     if (piece->size() < size) {
       co_return fail(ErrorCode::kCorrupt, fmt::format("{} ends before {}", file.path, file.end));
     }
     WALRUS_CO_ASSIGN(needed, pass_groups(file, piece->view(), position));
-    co_await io::delay(loop, limit.charge(size, loop.now()));
   }
   co_return Status();
 }
 
 }  // namespace
 
-io::Flow<Status> check_live_wal(io::Loop& loop, io::Disk& disk, WalWriter& wal, io::RateLimit& limit) {
+io::Flow<Status> check_live_wal(io::Loop& loop, io::Disk& disk, WalWriter& wal, io::DiskQueue& queue) {
   const std::vector<LiveFile> files = wal.written_files();
   for (const LiveFile& file : files) {
-    const Status checked = co_await check_live_file(loop, disk, wal, limit, file);
+    const Status checked = co_await check_live_file(loop, disk, wal, queue, file);
     if (checked) continue;
     if (!is_fault_of_file(checked.error())) co_return checked;
     wal.replace_files();

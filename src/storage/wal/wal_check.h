@@ -6,14 +6,14 @@
 // Loop thread only.
 #pragma once
 
+#include "io/disk_queue.h"
 #include "io/flow.h"
-#include "io/rate_limit.h"
 #include "storage/wal/wal_writer.h"
 
 namespace walrus::storage {
 
 /// On damage, returns kCorrupt or kIo with file and position once no recovery needs that file any more, or after a
 /// minute on a full or failing disk. The arguments outlive the flow.
-io::Flow<Status> check_live_wal(io::Loop& loop, io::Disk& disk, WalWriter& wal, io::RateLimit& limit);
+io::Flow<Status> check_live_wal(io::Loop& loop, io::Disk& disk, WalWriter& wal, io::DiskQueue& queue);
 
 }  // namespace walrus::storage

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "io/disk_scheduler.h"
 #include "storage/layout.h"
 #include "storage/volume.h"
 
@@ -34,6 +35,7 @@ WalFiles::WalFiles(io::Disk& disk, io::Loop& loop, std::string directory, const 
       quiet_delay_(options.wal_quiet_delay),
       direct_sync_(options.sync.always()),
       volume_(options.volume),
+      scheduler_(options.wal_scheduler),
       on_write_error_(options.on_write_error),
       ready_(std::move(ready)) {
   WALRUS_ASSERT(file_bytes_ > 0 && file_bytes_ % limits::kDirectAlignment == 0);
@@ -305,6 +307,7 @@ void WalFiles::extend(const SlotPtr& slot) {
     if (bytes == 0) return;
   }
   extending_ = true;
+  if (scheduler_) scheduler_->charge(io::DiskClass::kWal, io::DiskOperation::kWrite, io::DiskCost::of_transfer(bytes));
   slot->file->async_write(
       slot->prewritten, std::string_view(zeros, bytes),
       guard_.wrap([this, slot, bytes](Status status) { extended(slot, bytes, std::move(status)); }));

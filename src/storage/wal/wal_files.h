@@ -141,7 +141,8 @@ class WalFiles {
   const std::size_t spare_files_;
   const io::Duration quiet_delay_;
   const bool direct_sync_;
-  const std::shared_ptr<Volume> volume_;  // may be null
+  const std::shared_ptr<Volume> volume_;                // may be null
+  const std::shared_ptr<io::DiskScheduler> scheduler_;  // may be null
   const std::function<void(const Error&)> on_write_error_;
   io::Task ready_;
 

@@ -2,6 +2,8 @@
 
 #include <memory>
 
+#include "io/disk_scheduler.h"
+
 namespace walrus::storage {
 
 WriteWindow::~WriteWindow() { abandon_all(); }
@@ -21,6 +23,25 @@ WalGroupPtr WriteWindow::unused_group() {
   return group;
 }
 
+void WriteWindow::add(const WalGroupPtr& group) {
+  group->state = WalGroup::State::kWriting;
+  groups_.push_back(group);
+  ++writes_;
+  if (options_.wal_scheduler) options_.wal_scheduler->on_wal_write(group->header.size());
+}
+
+void WriteWindow::on_done(WalGroup& group) {
+  WALRUS_ASSERT(group.state != WalGroup::State::kDone && writes_ > 0);
+  group.state = WalGroup::State::kDone;
+  group.file.reset();
+  end_write(group);
+}
+
+void WriteWindow::end_write(const WalGroup& group) {
+  --writes_;
+  if (options_.wal_scheduler) options_.wal_scheduler->on_wal_write_ended(group.header.size());
+}
+
 void WriteWindow::reuse(const WalGroupPtr& group) {
   file_taken_.reset();
   group->entries.clear();
@@ -33,7 +54,7 @@ std::deque<WalGroupPtr> WriteWindow::abandon_all() {
   for (const WalGroupPtr& group : groups_) {
     if (group->state == WalGroup::State::kDone) continue;
     group->writer = nullptr;
-    --writes_;
+    end_write(*group);
   }
   return std::exchange(groups_, {});
 }

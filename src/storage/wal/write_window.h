@@ -45,17 +45,8 @@ class WriteWindow {
 
   /// A group to fill, and then to add().
   WalGroupPtr unused_group();
-  void add(const WalGroupPtr& group) {
-    group->state = WalGroup::State::kWriting;
-    groups_.push_back(group);
-    ++writes_;
-  }
-  void on_done(WalGroup& group) {
-    WALRUS_ASSERT(group.state != WalGroup::State::kDone && writes_ > 0);
-    group.state = WalGroup::State::kDone;
-    group.file.reset();
-    --writes_;
-  }
+  void add(const WalGroupPtr& group);
+  void on_done(WalGroup& group);
 
   /// Takes out the first group, which is done. It counts for oldest_file() until it is given to reuse().
   WalGroupPtr take_front() {
@@ -87,6 +78,8 @@ class WriteWindow {
   }
 
  private:
+  void end_write(const WalGroup& group);
+
   const EngineOptions& options_;
   std::deque<WalGroupPtr> groups_;
   std::size_t writes_ = 0;           // groups in groups_ that are not done

@@ -213,7 +213,7 @@ TEST_P(SealedSegment, IsReadFromItsSourcesInTurn) {
 }
 
 TEST_P(SealedSegment, IsReadCommittedFromTheSameSources) {
-  reader().read_committed(partition_, segment_, kWanted, 1, note_batch());
+  reader().read_committed(partition_, segment_, kWanted, 1, note_batch(), io::DiskClass::kCleaning);
   expect_outcome();
 }
 

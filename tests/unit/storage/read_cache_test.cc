@@ -92,8 +92,7 @@ TEST_F(CachedReads, AReadInFlightOutlivesItsSegmentButNotItsStore) {
   store_.disk->set_latency(1s, 1s);
   segment().read(Offset(150), kEnd, limits::kMiB, [](const Result<Batches>&) { ADD_FAILURE(); });
   ASSERT_TRUE(store_.store->remove(test::kFirst));
-  store_.world.run_for(10ms);
-  EXPECT_GT(batches, 0U);
+  EXPECT_TRUE(store_.world.run_until([&] { return batches > 0; }, 10s));
   store_.store.reset();
   store_.world.run_for(10s);
 }
@@ -109,37 +108,6 @@ TEST(ReadCache, ReadAheadLeavesSpaceForOtherReadsAndIsReservedBriefly) {
   EXPECT_TRUE(cache.add({5, 0}, 100, true));
   EXPECT_FALSE(cache.find({1, 0}));
   EXPECT_TRUE(cache.find({2, 0}));
-}
-
-TEST(ReadCache, GivesTheDiskLittleAtATimeAndInOrder) {
-  constexpr std::size_t kChunk = 256 * limits::kKiB;
-  io::SimWorld world(1);
-  ReadCache cache(world.make_loop("shard"), 100 * kChunk);
-  std::string started;
-  for (const char name : {'a', 'b', 'c', 'd'}) cache.begin_load(kChunk, [&, name] { started += name; });
-  EXPECT_EQ(started, "ab");
-  cache.end_load(kChunk);
-  EXPECT_EQ(started, "abc");
-  cache.clear();
-  cache.end_load(kChunk);
-  EXPECT_EQ(started, "abc");
-}
-
-TEST(ReadMode, FollowsTheSpeedOfTheDiskAndIgnoresPauses) {
-  ReadMode mode;
-  io::TimePoint now;
-  const auto direct_of_100 = [&](io::Duration each) {
-    int direct = 0;
-    for (int i = 0; i < 100; ++i) {
-      direct += mode.direct();
-      mode.on_started(now += 1s);
-      mode.on_finished(ReadMode::kWindowBytes, now += each);
-    }
-    return direct;
-  };
-  EXPECT_EQ(direct_of_100(ReadMode::kSlowWindow / 2), 100);
-  EXPECT_LT(direct_of_100(ReadMode::kSlowWindow * 2), 10);
-  EXPECT_GT(direct_of_100(ReadMode::kSlowWindow / 2), 50);
 }
 
 }  // namespace

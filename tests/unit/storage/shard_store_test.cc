@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "storage/layout.h"
+#include "storage/segment/file_cache.h"
 #include "tests/unit/storage/sim_store.h"
 
 namespace walrus::storage::test {
@@ -295,7 +296,7 @@ TEST(ShardStore, TheNamesOfManyNewTopicsAreSyncedAFewAtATime) {
   store.world.run_for(30s);
   std::size_t all = 0;
   for (const auto& [when, count] : syncs) {
-    EXPECT_LE(count, limits::kDirectorySyncsAtOnce + 1);
+    EXPECT_LE(count, FileCache::kDirectorySyncsAtOnce + 1);
     all += count;
   }
   EXPECT_GE(all, 300u);

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "storage/inspect.h"
@@ -47,6 +48,71 @@ TEST(WalBypass, BulkIsWrittenOnceWithTheDefaultOptions) {
   store.crash(io::CrashModel::kKeepRandomSectors);
   ASSERT_TRUE(store.open());
   EXPECT_EQ(store.segment().end(), Offset(60));
+}
+
+TEST(WalBypass, ACopyOfSmallBatchesIsWrittenOnceAndHeldToTheDisksPace) {
+  SimStore store(1, EngineOptions());
+  ASSERT_TRUE(store.open());
+  Segment& copy = store.segment();
+  copy.set_copied_by(io::DiskClass::kRepair);
+  constexpr std::uint64_t kBatches = 3'000;
+  for (std::uint64_t i = 0; i < kBatches; ++i) ASSERT_TRUE(append(copy, {filler(i)}));
+  bool caught_up = false;
+  copy.when_caught_up(0, [&] { caught_up = true; });
+  EXPECT_FALSE(caught_up);
+  ASSERT_TRUE(store.world.run_until([&] { return caught_up; }, 10s));
+  EXPECT_EQ(copy.durable_end(), Offset(kBatches));
+
+  store.crash(io::CrashModel::kLoseUnsynced);
+  ASSERT_TRUE(store.open());
+  EXPECT_EQ(store.report.batches_replayed, 0u);
+  EXPECT_EQ(store.values(store.segment()).size(), kBatches);
+}
+
+TEST_F(WalBypassTest, ACopyThatFailsOrIsRemovedIsNotWaitedFor) {
+  int ended = 0;
+  for (const SegmentKey key : {kFirst, kSecond}) {
+    store_.segment(key).set_copied_by(io::DiskClass::kCleaning);
+    ASSERT_TRUE(append(store_.segment(key), {filler(0)}));
+    store_.segment(key).when_caught_up(0, [&] { ++ended; });
+  }
+  store_.disk->fail_nth(Operation::kSync, 1, path_);
+  ASSERT_TRUE(store_.store->remove(kSecond));
+  store_.finish_writes();
+  EXPECT_EQ(ended, 2);
+}
+
+/// Twelve partitions with twelve batches of 16 KB in flight each, on a disk that takes 30 ms or more for anything.
+TEST(WalBypass, SmallBatchesOnASaturatedDiskMakeRunsThatSurviveAPowerCut) {
+  const std::uint64_t seed = fresh_seed();
+  SCOPED_TRACE(seed);
+  SimStore store(seed, {.max_unwritten_bytes = 256 * limits::kKiB});
+  ASSERT_TRUE(store.open());
+  store.disk->set_latency(30ms, 50ms);
+  std::size_t runs = 0;
+  store.disk->set_hook(
+      [&](const auto& event) { runs += event.operation == Operation::kSync && event.path.ends_with(".log"); });
+  const auto value = [](Offset offset) { return std::string(16'000, 'x') + std::to_string(offset.value()); };
+  std::map<SegmentKey, Offset> acknowledged;
+  const std::size_t crash_after = 13 + seed % 12;
+  for (const auto end = store.world.now() + 2s; runs < crash_after && store.world.now() < end;
+       store.world.run_for(1ms)) {
+    for (std::uint64_t topic = 1; topic <= 12; ++topic) {
+      Segment& segment = store.segment(key_of(topic));
+      acknowledged[segment.key()] = segment.durable_end();
+      while (segment.end() - segment.durable_end() < 12) ASSERT_TRUE(append(segment, {value(segment.end())}));
+    }
+  }
+  ASSERT_GE(runs, crash_after) << "nothing else syncs a segment this soon";
+  store.disk->set_hook({});
+  store.crash(io::CrashModel::kKeepRandomSectors);
+  ASSERT_TRUE(store.open());
+  EXPECT_EQ(store.report.damage, Strings{});
+  for (const auto& [key, end] : acknowledged) {
+    const Strings values = store.values(store.segment(key));
+    ASSERT_GE(values.size(), end.value());
+    for (std::size_t i = 0; i < values.size(); ++i) ASSERT_TRUE(values[i] == value(Offset(i))) << i;
+  }
 }
 
 TEST_F(WalBypassTest, OnlyTheSmallBatchesAreInTheLog) {
