@@ -115,6 +115,27 @@ function Remove({ node, close }: { node: Node; close: () => void }) {
   );
 }
 
+const DISK_CLASSES: Record<string, string> = {
+  wal: "Write-ahead log", raft: "Raft", reads: "Reads", flush: "Segment files", repair: "Repair", cleaning: "Compaction",
+  uploads: "Uploads", scrub: "Scrub",
+};
+
+function DiskUses({ uses }: { uses: NonNullable<Node["report"]>["disk_uses"] }) {
+  if (uses.length === 0) return null;
+  return (
+    <>
+      <h2>Disk</h2>
+      <Table label="Use of the disk" rows={uses} id={(use) => `${use.disk} ${use.class}`} columns={[
+        { title: "Work", cell: (use) => `${DISK_CLASSES[use.class] ?? use.class}${use.disk === "wal" ? ", on the log's volume" : ""}` },
+        { title: "Read", width: 92, number: true, cell: (use) => <Amount value={use.read_bytes} as={byteRate} /> },
+        { title: "Written", width: 92, number: true, cell: (use) => <Amount value={use.written_bytes} as={byteRate} /> },
+        { title: "Operations", width: 104, number: true, only: "wide", cell: (use) => <Amount value={use.operations} as={rate} /> },
+        { title: "Waiting", width: 80, number: true, cell: (use) => `${Math.round(100 * use.wait_seconds)} %` },
+      ]} />
+    </>
+  );
+}
+
 function ReportFacts({ report }: { report: NonNullable<Node["report"]> }) {
   const expires = report.certificate_expires_seconds;
   return (
@@ -129,6 +150,7 @@ function ReportFacts({ report }: { report: NonNullable<Node["report"]> }) {
         "Write p99": <Amount value={report.rates.write_p99_ms} as={milliseconds} />,
         Connections: whole(report.connections),
       }} />
+      <DiskUses uses={report.disk_uses} />
       <h2>Process</h2>
       <Facts facts={{
         Version: report.version,

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <ranges>
 #include <utility>
+#include <vector>
 
 #include "metadata/state/access/access.h"
 #include "metadata/state/budget.h"
@@ -13,6 +15,12 @@ namespace walrus::server {
 namespace {
 
 constexpr auto kProbeInterval = std::chrono::seconds(1);
+
+std::vector<stats::NodeMetrics::Disk> disks_of(const node::Node& node, io::TimePoint now) {
+  std::vector<stats::NodeMetrics::Disk> disks{{"data", node.disk_scheduler().figures(now)}};
+  if (const io::DiskScheduler* const wal = node.wal_scheduler()) disks.push_back({"wal", wal->figures(now)});
+  return disks;
+}
 
 }  // namespace
 
@@ -38,6 +46,7 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
   raft::Metrics raft = context_.node.metadata().status();
   if (view->version() == 0) raft.leader_id.reset();  // a leader in METRICS means that requests are served
   const io::DiskSpace space = context_.node.volume().space();
+  const std::optional<io::DiskSpace> wal_space = context_.node.volume().wal_space();
   const metadata::NodeInfo* self = view->find_node(context_.config.node_id);
   const controller::RepairCounters& repair = context_.node.repair_counters();
   const cleaner::SharedState& cleaners = context_.node.cleaners();
@@ -98,6 +107,8 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
       .uptime_ms = std::chrono::duration_cast<std::chrono::milliseconds>(loop_.now() - started_).count(),
       .started_ms = started_ms_,
       .disk_size_bytes = space.size_bytes,
+      .disks = disks_of(context_.node, loop_.now()),
+      .wal_free_bytes = wal_space ? std::optional(wal_space->free_bytes) : std::nullopt,
       .draining = self != nullptr && self->draining,
       .backup = std::move(backup),
       .mirrors = admin::summarize_mirrors(*view, loop_.wall_ms())};

@@ -173,6 +173,7 @@ void Collector::record(std::int64_t tick) {
   const io::TimePoint now = sources_.loop.now();
   const double seconds = std::chrono::duration<double>(now - std::exchange(ticked_at_, now)).count();
   rates_ = node_rates(seconds);
+  disk_uses_.tick(node_.disks, seconds);
   node_history_.record(tick, std::vector<History::Row>{{.name = {}, .values = rates_}});
 
   traffic_.tick(*sources_.metadata.view(), now, seconds);
@@ -224,6 +225,7 @@ Report Collector::report() const {
     for (const std::string& name : problem.partitions.names) reported.add_partitions(name);
   }
   report.set_resident_bytes(process_figures().resident_bytes);
+  for (const DiskUse& use : disk_uses_.rates()) *report.add_disk_uses() = use;
   report.mutable_rates()->Add(rates_.begin(), rates_.end());
   for (const TopicFigures& topic : led_figures_.topics) *report.add_topics() = topic;
   for (const auto& [name, traffic] : traffic_.topics()) {

@@ -18,6 +18,7 @@
 #include "io/flow.h"
 #include "metadata/metadata_client.h"
 #include "stats.pb.h"
+#include "stats/disk_uses.h"
 #include "stats/history.h"
 #include "stats/led_partitions.h"
 #include "stats/node_metrics.h"
@@ -76,6 +77,7 @@ class Collector {
   LedPartitions::Figures led_figures_;
   TopicTraffic traffic_;
   NodeMetrics node_;
+  DiskUses disk_uses_;
   Counters totals_;
   Counters since_tick_;
   std::uint64_t leader_changes_at_tick_ = 0;

@@ -14,6 +14,7 @@
 
 #include "admin/mirror_status.h"
 #include "base/ids.h"
+#include "io/disk_class.h"
 #include "metadata/state/nodes/health.h"
 #include "metadata/state/view.h"
 #include "raft/status.h"
@@ -74,6 +75,12 @@ struct NodeMetrics {
   // Not in METRICS.
   std::int64_t started_ms = 0;  ///< since 1970
   std::uint64_t disk_size_bytes = 0;
+  struct Disk {
+    std::string name;  ///< "data" or "wal"
+    io::DiskFigures figures;
+  };
+  std::vector<Disk> disks = {};
+  std::optional<std::uint64_t> wal_free_bytes = {};  ///< if the WALs have a volume of their own
   bool draining = false;
   struct Peer {
     bool up = false;  ///< this node has a connection to it

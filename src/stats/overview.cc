@@ -19,6 +19,19 @@ namespace {
 
 constexpr std::size_t kOverviewRows = 10;
 
+Json disk_uses_json(const Report& report) {
+  Json uses = Json::array();
+  for (const DiskUse& use : report.disk_uses()) {
+    uses.push_back({{"disk", use.disk()},
+                    {"class", use.disk_class()},
+                    {"read_bytes", rounded(use.read_bytes())},
+                    {"written_bytes", rounded(use.written_bytes())},
+                    {"operations", rounded(use.operations())},
+                    {"wait_seconds", rounded(use.wait_seconds())}});
+  }
+  return uses;
+}
+
 Json report_json(const Report& report) {
   std::vector<float> rates(report.rates().begin(), report.rates().end());
   rates.resize(kNodeColumns);
@@ -27,6 +40,7 @@ Json report_json(const Report& report) {
           {"uptime_seconds", report.uptime_ms() / 1'000},
           {"disk_free_bytes", report.disk_free_bytes()},
           {"disk_size_bytes", report.disk_size_bytes()},
+          {"disk_uses", disk_uses_json(report)},
           {"resident_bytes", report.resident_bytes()},
           {"connections", report.connections()},
           {"certificate_expires_seconds", expires == 0 ? Json() : Json(expires)},

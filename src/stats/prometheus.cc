@@ -13,77 +13,13 @@
 #include <utility>
 #include <vector>
 
-#include "base/text_encoding.h"
+#include "stats/exposition.h"
 #include "stats/process.h"
 
 namespace walrus::stats {
 namespace {
 
 constexpr std::size_t kMaxGroupSeries = 1'000;
-
-/// One invalid byte would make Prometheus reject the whole page, and Kafka's clients may name a group with any bytes.
-std::string label(std::string_view name, std::string_view value) {
-  const bool valid = is_utf8(value);
-  std::string text = fmt::format("{}=\"", name);
-  for (const char byte : value) {
-    const auto code = static_cast<unsigned char>(byte);
-    if (byte == '"' || byte == '\\') text += '\\';
-    if (code < ' ' || (code > '~' && !valid)) {
-      text += fmt::format("\\\\x{:02x}", code);
-    } else {
-      text += byte;
-    }
-  }
-  return text + '"';
-}
-
-class Exposition {
- public:
-  /// Begins a metric family. The samples that follow belong to it.
-  void family(std::string_view name, std::string_view type, std::string_view help) {
-    name_ = fmt::format("{}{}", name.starts_with("process_") ? "" : "walrus_", name);
-    text_ += fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name_, help, type);
-  }
-  void sample(std::string_view labels, auto value, std::string_view suffix = {}) {
-    text_ += labels.empty() ? fmt::format("{}{} {}\n", name_, suffix, value)
-                            : fmt::format("{}{}{{{}}} {}\n", name_, suffix, labels, value);
-  }
-  void samples(const std::string& labels, const DurationHistogram& histogram) {
-    std::uint64_t count = 0;
-    for (std::size_t i = 0; i < histogram.counts.size(); ++i) {
-      const auto& bounds = DurationHistogram::kBoundsMicros;
-      const std::string bound = i < bounds.size() ? fmt::to_string(static_cast<double>(bounds[i]) / 1e6) : "+Inf";
-      count += histogram.counts[i];
-      sample(labels + (labels.empty() ? "" : ",") + label("le", bound), count, "_bucket");
-    }
-    sample(labels, static_cast<double>(histogram.sum_nanos) / 1e9, "_sum");
-    sample(labels, count, "_count");
-  }
-  void by_direction(const std::string& labels, std::span<const std::uint64_t> values) {
-    for (std::size_t i = 0; i < values.size(); ++i) {
-      sample(labels + "," + label("direction", kDirectionNames[i]), values[i]);
-    }
-  }
-
-  void gauge(std::string_view name, std::string_view help, auto value) {
-    family(name, "gauge", help);
-    sample({}, value);
-  }
-  void counter(std::string_view name, std::string_view help, auto value) {
-    family(name, "counter", help);
-    sample({}, value);
-  }
-  void histogram(std::string_view name, std::string_view help, const DurationHistogram& histogram) {
-    family(name, "histogram", help);
-    samples({}, histogram);
-  }
-
-  std::string take() { return std::move(text_); }
-
- private:
-  std::string text_;
-  std::string name_;
-};
 
 void add_mirror_series(Exposition& out, const std::vector<admin::MirrorSummary>& mirrors) {
   if (mirrors.empty()) return;
@@ -100,6 +36,31 @@ void add_mirror_series(Exposition& out, const std::vector<admin::MirrorSummary>&
         [](auto& one) { return one.lag.failing + one.problems; });
   gauge("mirror_skipped_records", "offsets that an operator has given up", [](auto& one) { return one.lag.skipped; });
   gauge("mirror_paused", "1 while it is paused", [](auto& one) { return one.paused ? 1 : 0; });
+}
+
+void add_disk_series(Exposition& out, const NodeMetrics& metrics) {
+  const auto by_class = [&](std::string_view name, std::string_view help, auto value_of) {
+    out.family(name, "counter", help);
+    for (const auto& [disk, figures] : metrics.disks) {
+      for (std::size_t i = 0; i < io::kDiskClasses; ++i) {
+        out.sample(label("disk", disk) + "," + label("class", io::kDiskClassNames[i]), value_of(figures.usage[i]));
+      }
+    }
+  };
+  by_class("disk_read_bytes_total", "bytes asked of the disk, past the page cache",
+           [](auto& use) { return use.read_bytes; });
+  by_class("disk_written_bytes_total", "bytes handed to the disk", [](auto& use) { return use.written_bytes; });
+  by_class("disk_operations_total", "requests to the disk, of up to 256 KiB", [](auto& use) { return use.operations; });
+  by_class("disk_wait_seconds_total", "time in which a shard waited for its turn at the disk",
+           [](auto& use) { return static_cast<double>(use.wait_ns) / 1e9; });
+  if (metrics.disks.empty()) return;
+  const io::DiskFigures& data = metrics.disks.front().figures;
+  out.gauge("disk_window_bytes", "bytes of reads and background work that may be in flight", data.window_bytes);
+  out.gauge("disk_peak_bytes_per_second", "the data volume's highest throughput of the last minutes",
+            data.peak_bytes_per_second);
+  out.gauge("disk_fast", "1 while large reads and writes bypass the page cache", data.is_fast ? 1 : 0);
+  out.gauge("wal_free_bytes", "free space on the volume of the write-ahead logs",
+            metrics.wal_free_bytes.value_or(metrics.disk_free_bytes));
 }
 
 void add_backup_series(Exposition& out, const BackupFigures& backup) {
@@ -183,6 +144,7 @@ void add_node_series(Exposition& out, const NodeMetrics& metrics) {
   if (metrics.disk_free_inodes) {
     out.gauge("disk_free_inodes", "files that can still be made there", *metrics.disk_free_inodes);
   }
+  add_disk_series(out, metrics);
   out.gauge("scrub_running", "1 while a scrub is in progress", metrics.scrub.running ? 1 : 0);
   out.gauge("scrub_finished_timestamp_seconds", "when the last scrub was finished; 0: never",
             metrics.scrub.finished_ms / 1'000);
