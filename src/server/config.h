@@ -56,6 +56,7 @@ struct RestoreFlags {
 struct Config {
   NodeId node_id{1};
   std::string data_dir = "./data";
+  std::string wal_dir;  ///< empty: the write-ahead logs are in the data directory
   std::string raft_host = "127.0.0.1";
   std::uint16_t raft_port = 6000;         ///< 0: chosen by the system
   std::string raft_advertise_host;        ///< empty: raft_host
@@ -82,7 +83,9 @@ struct Config {
   std::chrono::seconds repair_grace = limits::kRepairGrace;
   std::chrono::seconds restart_wait = limits::kRestartWait;
   std::chrono::seconds scrub_interval = limits::kScrubInterval;
-  std::uint64_t disk_reserve_bytes = 0;  ///< 0: a share of the volume
+  std::uint64_t disk_reserve_bytes = 0;          ///< 0: a share of the volume
+  std::uint64_t disk_bytes_per_second = 0;       ///< 0: not stated
+  std::uint64_t disk_operations_per_second = 0;  ///< 0: not stated
   std::uint64_t metadata_bytes = limits::kMetadataBytes;
   metadata::RetentionTimes retention_times;
   std::chrono::milliseconds producer_life = limits::kKafkaProducerLife;

@@ -88,6 +88,12 @@ Result<Identity> parse_identity(const std::string& text) {
   return identity;
 }
 
+Result<std::unique_ptr<io::DirectoryLock>> take_lock(io::Disk& disk, const std::string& directory) {
+  auto lock = disk.lock(directory + "/lock");
+  if (lock || lock.error().code != ErrorCode::kLocked) return lock;
+  return fail(ErrorCode::kLocked, directory + " is in use: it holds the lock of another walrusd");
+}
+
 Status store_identity(io::Disk& disk, const std::string& directory, const Identity& identity) {
   const std::string text = format_identity(identity);
   WALRUS_TRY(disk.replace_file(storage::layout::identity(directory), text));

@@ -7,6 +7,7 @@
 // made the promises stored there. kIdentityRefused when the file has another node id. Blocking; any one thread.
 #pragma once
 
+#include <memory>
 #include <string>
 
 #include "base/ids.h"
@@ -23,6 +24,9 @@ struct Identity {
 
 /// Reads the identity in `directory`. In an empty directory, creates and stores one with `fresh_disk_id`.
 Result<Identity> open_identity(io::Disk& disk, const std::string& directory, NodeId node_id, const Uuid& fresh_disk_id);
+
+/// Takes the lock that keeps a second walrusd out of `directory`.
+Result<std::unique_ptr<io::DirectoryLock>> take_lock(io::Disk& disk, const std::string& directory);
 
 Status store_identity(io::Disk& disk, const std::string& directory, const Identity& identity);
 

@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 
+#include "server/wal_directory.h"
 #include "storage/shard_store.h"
 
 namespace walrus::server {
@@ -21,6 +22,7 @@ std::int64_t birth_time_ns(const std::string& path) {
 node::Options node_options(const Config& config, io::Disk& disk, const Uuid& disk_id,
                            const std::vector<KafkaListener>& listeners) {
   return {.directory = config.node_directory(),
+          .wal_volume = wal_volume(config),
           .shards = config.shards,
           .leader = {.self = config.node_id,
                      .disk_id = disk_id,
@@ -46,6 +48,7 @@ node::Options node_options(const Config& config, io::Disk& disk, const Uuid& dis
                     .initial_rebalance_delay = config.initial_rebalance_delay,
                     .retention_times = config.retention_times},
           .disk_reserve_bytes = config.disk_reserve_bytes,
+          .disk = {config.disk_bytes_per_second, config.disk_operations_per_second},
           .restart_wait = config.restart_wait,
           .scrub_interval = config.scrub_interval,
           .cleaner_map_bytes = config.cleaner_map_bytes,

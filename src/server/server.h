@@ -101,6 +101,7 @@ class Server {
   std::vector<std::unique_ptr<io::AsioLoop>> shard_loops_;
   io::PosixDisk disk_;
   std::unique_ptr<io::DirectoryLock> lock_;
+  std::unique_ptr<io::DirectoryLock> wal_lock_;  // null without --wal-dir
   Identity identity_;
   std::string peer_address_;
   std::string client_address_;

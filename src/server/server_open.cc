@@ -7,6 +7,7 @@
 #include "server/node_options.h"
 #include "server/server.h"
 #include "server/status_only.h"
+#include "server/wal_directory.h"
 
 namespace walrus::server {
 namespace {
@@ -43,15 +44,11 @@ Status Server::lock_directory() {
   connections_->next_id->store(static_cast<std::uint64_t>(loop_.wall_ms()) * kConnectionIdsPerMs);
   const std::string directory = config_.node_directory();
   WALRUS_TRY(disk_.make_durable_directories(directory));
-  auto lock = disk_.lock(directory + "/lock");
-  if (!lock) {
-    return lock.error().code == ErrorCode::kLocked
-               ? fail(ErrorCode::kLocked, directory + " is in use: it holds the lock of another walrusd")
-               : fail(lock.error());
-  }
-  lock_ = std::move(*lock);
+  WALRUS_ASSIGN(lock_, take_lock(disk_, directory));
   WALRUS_ASSIGN(identity_, open_identity(disk_, directory, config_.node_id, Uuid(loop_.random(), loop_.random())));
-  return disk_.sync_directory(directory);
+  WALRUS_TRY(disk_.sync_directory(directory));
+  WALRUS_ASSIGN(wal_lock_, place_wals(disk_, config_, identity_));
+  return {};
 }
 
 Status Server::bind_ports() {

@@ -25,6 +25,16 @@ Assign retention_time(std::chrono::milliseconds metadata::RetentionTimes::* memb
   };
 }
 
+/// Accepts 0, or a rate of at least `min_rate`. A lower one is probably in another unit, and would stall the readers.
+Assign disk_rate(std::uint64_t Config::* member, std::uint64_t min_rate) {
+  return [=](Config& config, const std::string& text) -> Status {
+    config.*member = 0;
+    if (text == "0") return {};
+    WALRUS_ASSIGN(config.*member, parse_number(text, min_rate, std::uint64_t{1} << 40));
+    return {};
+  };
+}
+
 Assign bucket_text(std::string object_store::Settings::* member) {
   return [=](Config& config, const std::string& value) -> Status {
     config.bucket.*member = value;
@@ -48,6 +58,17 @@ std::vector<Setting> disk_settings() {
        .default_text = "0",
        .help = "free space at which writers are refused, at least 28 MiB; 0: a hundredth of the volume, up to 256 MiB",
        .assign = number(&Config::disk_reserve_bytes, 0, std::uint64_t{1} << 50)},
+      {.name = "disk-bytes-per-second",
+       .value = "BYTES",
+       .default_text = "0",
+       .help =
+           "the data volume's bandwidth, which reads and background work then stay below; 0: learnt from its latency",
+       .assign = disk_rate(&Config::disk_bytes_per_second, 1'000'000)},
+      {.name = "disk-operations-per-second",
+       .value = "N",
+       .default_text = "0",
+       .help = "the same for the data volume's IOPS",
+       .assign = disk_rate(&Config::disk_operations_per_second, 100)},
       {.name = "scrub-interval-s",
        .value = "S",
        .default_text = to_string(std::chrono::seconds(limits::kScrubInterval).count()),

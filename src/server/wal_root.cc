@@ -1,0 +1,98 @@
+#include "server/wal_root.h"
+
+#include <fmt/core.h>
+
+#include <optional>
+#include <random>
+#include <string_view>
+
+#include "base/checksummed_text.h"
+#include "storage/layout.h"
+
+namespace walrus::server {
+namespace {
+
+constexpr std::string_view kStartIdName = "wal_start";
+
+/// Has the format of a node's identity, but another name: neither directory must pass for the other.
+std::string owner_file(const std::string& root) { return root + "/owner"; }
+std::string start_file(const std::string& directory) { return directory + "/wal_start"; }
+/// In the data directory, from before the root gets a new start id until it has it.
+std::string next_start_file(const std::string& node) { return node + "/wal_start_next"; }
+
+std::optional<std::uint64_t> read_start_id(io::Disk& disk, const std::string& path) {
+  return parse_number_file(kStartIdName, disk.read_file(path).value_or(""));
+}
+
+Status write_start_id(io::Disk& disk, const std::string& path, std::uint64_t id) {
+  return disk.replace_file(path, number_file(kStartIdName, id));
+}
+
+std::uint64_t new_start_id() {
+  std::random_device random;
+  return std::uniform_int_distribution<std::uint64_t>()(random);
+}
+
+}  // namespace
+
+bool WalRoot::has_owner() const { return disk_.exists(owner_file(path_)).value_or(true); }
+
+Status WalRoot::check_owner(const Identity& own) const {
+  WALRUS_ASSIGN(const std::string text, disk_.read_file(owner_file(path_)));
+  const auto owner = parse_identity(text);
+  if (!owner) {
+    return fail(owner.error().code,
+                fmt::format("{}: {}. If these are the logs of this node, copy {} over it", owner_file(path_),
+                            owner.error().detail, storage::layout::identity(node_)));
+  }
+  if (owner->disk_id == own.disk_id) return {};
+  return fail(ErrorCode::kIdentityRefused,
+              fmt::format("{0} has the write-ahead logs of another data directory (node {1}, disk id {2}) than {3} "
+                          "(disk id {4}). Mount the volumes that belong together. If the data of those logs is lost "
+                          "permanently, delete {0}",
+                          path_, owner->node_id, owner->disk_id, node_, own.disk_id));
+}
+
+Status WalRoot::set_owner(const Identity& own) {
+  return disk_.replace_file(owner_file(path_), format_identity({.node_id = own.node_id, .disk_id = own.disk_id}));
+}
+
+WalRoot::Pairing WalRoot::pairing() const {
+  const auto here = read_start_id(disk_, start_file(path_));
+  const auto of_data = read_start_id(disk_, start_file(node_));
+  if (here && (here == of_data || here == read_start_id(disk_, next_start_file(node_)))) return Pairing::kSameStart;
+  return here && of_data ? Pairing::kOtherStart : Pairing::kUnknown;
+}
+
+Status WalRoot::pair() {
+  if (pairing() == Pairing::kSameStart) return {};
+  const auto of_data = read_start_id(disk_, start_file(node_));
+  const std::uint64_t id = of_data.value_or(new_start_id());
+  WALRUS_TRY(write_start_id(disk_, start_file(path_), id));
+  return of_data ? Status() : write_start_id(disk_, start_file(node_), id);
+}
+
+Status WalRoot::unpair(io::Disk& disk, const std::string& node) {
+  for (const std::string& path : {next_start_file(node), start_file(node)}) {
+    WALRUS_ASSIGN(const bool there, disk.exists(path));
+    if (!there) continue;
+    WALRUS_TRY(disk.remove(path));
+    WALRUS_TRY(disk.sync_directory(node));
+  }
+  return {};
+}
+
+Status WalRoot::renew_pairing() {
+  const auto complete = [this]() -> Status {
+    WALRUS_TRY(disk_.rename(next_start_file(node_), start_file(node_)));
+    return disk_.sync_directory(node_);
+  };
+  const auto next = read_start_id(disk_, next_start_file(node_));
+  if (next && next == read_start_id(disk_, start_file(path_))) WALRUS_TRY(complete());  // of a start that was killed
+  const std::uint64_t id = new_start_id();
+  WALRUS_TRY(write_start_id(disk_, next_start_file(node_), id));
+  WALRUS_TRY(write_start_id(disk_, start_file(path_), id));
+  return complete();
+}
+
+}  // namespace walrus::server

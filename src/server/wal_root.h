@@ -1,0 +1,48 @@
+// `<wal-dir>/node_<id>`: a directory with the shards' write-ahead logs, and the files that say whose they are
+// (docs/internals/format/identity.md).
+//
+// `owner` has the node's disk id. Copies of a data directory share that, so each start also writes a new random number,
+// its start id, both here and into the data directory. Logs with another start id were last used by another copy, or
+// are an older copy themselves. Blocking.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "base/result.h"
+#include "io/file.h"
+#include "server/identity.h"
+
+namespace walrus::server {
+
+class WalRoot {
+ public:
+  enum class Pairing : std::uint8_t { kSameStart, kOtherStart, kUnknown /* a file is missing or damaged */ };
+
+  /// `node` is the node's directory. `disk` outlives the object.
+  WalRoot(io::Disk& disk, std::string path, std::string node)
+      : disk_(disk), path_(std::move(path)), node_(std::move(node)) {}
+
+  const std::string& path() const { return path_; }
+  /// False for a directory that an operator has linked a log to by hand.
+  bool has_owner() const;
+  /// kIdentityRefused if the logs are those of another disk id; kCorrupt if `owner` is damaged.
+  Status check_owner(const Identity& own) const;
+  Status set_owner(const Identity& own);
+
+  Pairing pairing() const;
+  /// Gives this directory the data directory's start id, which other roots may have as well until renew_pairing().
+  Status pair();
+  /// Gives a new start id to this directory and to the data directory. May be killed at any point.
+  Status renew_pairing();
+  /// For a data directory that has its logs itself again: no root is paired with it from now on.
+  static Status unpair(io::Disk& disk, const std::string& node);
+
+ private:
+  io::Disk& disk_;
+  const std::string path_;
+  const std::string node_;
+};
+
+}  // namespace walrus::server
