@@ -1,5 +1,5 @@
 // walrus-budget: what a request costs in instructions, allocations and system calls, and whether that is within the
-// budget. The counts do not depend on how busy the machine is.
+// budget; the same for what a load costs a volume. The counts do not depend on how busy the machine is.
 //
 // Exit status: 0 within the budget, 1 above it (the table says where), 2 usage, 3 something could not be counted.
 #include <CLI/CLI.hpp>
@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "tests/budget/counts.h"
+#include "tests/budget/device_counts.h"
 #include "tests/harness/temp_dir.h"
 
 namespace {
@@ -22,6 +23,7 @@ constexpr int kCannot = 3;
 
 struct Arguments {
   std::string budget;
+  std::string device_budget;
   bool update = false;
   std::vector<std::string> only;
   budget::CountOptions count{.directory = "."};
@@ -36,10 +38,13 @@ std::optional<int> parse(int argc, char** argv, Arguments& arguments) {
   CLI::App app{"Counts what a request costs: instructions, allocations, system calls.", "walrus-budget"};
   std::vector<std::string> names;
   for (const auto& workload : budget::workloads()) names.push_back(workload.name);
+  std::vector<std::string> parts = names;
+  parts.emplace_back("device");
   app.add_option("--budget", arguments.budget, "the file that says what is allowed");
-  app.add_flag("--update", arguments.update, "write that file instead of comparing with it");
+  app.add_option("--device-budget", arguments.device_budget, "the same for a volume's bytes and operations");
+  app.add_flag("--update", arguments.update, "write those files instead of comparing with them");
   app.add_option("--only", arguments.only, "workloads, with commas between them")
-      ->check(CLI::IsMember(names))
+      ->check(CLI::IsMember(parts))
       ->delimiter(',');
   app.add_option("--dir", arguments.count.directory, "where the data of the counts with a real disk goes");
   app.add_flag("--no-instructions", arguments.no_instructions, "without valgrind, which takes most of the time");
@@ -78,8 +83,13 @@ int compare(const Arguments& arguments) {
                report_line(workload.name, counted.back().costs, line == allowed.end() ? nullptr : &line->costs, over));
     std::fflush(stdout);
   }
-  if (arguments.update) std::ofstream(arguments.budget) << budget::format_budget(counted);
+  if (arguments.update && !counted.empty()) std::ofstream(arguments.budget) << budget::format_budget(counted);
   if (over) fmt::print(stderr, "walrus-budget: a request costs more than {} allows\n", arguments.budget);
+  if (!arguments.device_budget.empty() && chosen(arguments, "device") &&
+      !budget::compare_device_counts(arguments.device_budget, arguments.update)) {
+    fmt::print(stderr, "walrus-budget: a load costs more than {} allows\n", arguments.device_budget);
+    over = true;
+  }
   return over ? kOver : 0;
 }
 

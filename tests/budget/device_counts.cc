@@ -1,0 +1,235 @@
+#include "tests/budget/device_counts.h"
+
+#include <fmt/core.h>
+
+#include <array>
+#include <chrono>
+#include <fstream>
+#include <functional>
+#include <map>
+#include <memory>
+#include <sstream>
+#include <stdexcept>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "storage/copy_backlog.h"
+#include "storage/record_batch.h"
+#include "storage/shard_store.h"
+#include "tests/budget/budget_file.h"
+#include "tests/budget/memory_disk.h"
+#include "tests/fakes/sim_volume.h"
+
+namespace walrus::budget {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Bytes written and bytes read for each byte of the load, and operations for each MB of it.
+using DeviceCosts = std::array<double, 3>;
+constexpr Margin kDeviceMargin{.share = 0.05, .absolute = 0.005};
+constexpr std::uint64_t kMb = 1'000'000;
+
+void require(bool holds, const char* what) {
+  if (!holds) throw std::runtime_error(what);
+}
+
+/// A shard that leads `partitions` segments, whose batches have `records` records of 1 KiB.
+class Shard {
+ public:
+  Shard(std::size_t partitions, std::size_t records, bool is_read) {
+    if (!is_read) volume_.discard_content();
+    storage::BatchBuilder builder;
+    for (std::size_t i = 0; i < records; ++i) builder.add(std::string(1'024, 'x'), 1);
+    batch_ = builder.finish(Offset(0));
+    store_ =
+        storage::open_shard_store(volume_, loop_, {"/node", 0, {.read_cache_bytes = limits::kReadCacheBytes}}).value();
+    store_->enable_wal_bypass();
+    for (std::size_t i = 0; i < partitions; ++i) {
+      segments_.push_back(store_->open_segment({PartitionId(i + 1), SegmentId(0)}, Offset(0)).value());
+      segments_.back()->expect_readers();
+    }
+    positions_.resize(partitions);
+  }
+
+  /// Appends to the partitions in turn, in a burst each 10 ms.
+  std::uint64_t write_paced(std::uint64_t bytes_per_second, io::Duration time) {
+    std::uint64_t bytes = 0;
+    for (std::uint64_t burst = 1; burst <= static_cast<std::uint64_t>(time / 10ms); ++burst) {
+      while (bytes < bytes_per_second / 100 * burst) bytes += append(*segments_[next_++ % segments_.size()]);
+      world_.run_for(10ms);
+    }
+    return bytes;
+  }
+
+  /// Keeps so many batches of each partition in flight.
+  std::uint64_t write_at_full_speed(std::uint64_t batches, io::Duration time) {
+    const std::uint64_t records = storage::parse_batch_header(batch_)->records;
+    std::uint64_t bytes = 0;
+    for (const io::TimePoint end = world_.now() + time; world_.now() < end; world_.run_for(200us)) {
+      if (!store_->writable()) continue;
+      for (storage::Segment* const segment : segments_) {
+        while (segment->end() - segment->durable_end() < batches * records) bytes += append(*segment);
+      }
+    }
+    return bytes;
+  }
+
+  /// As repair does, but without reading it back.
+  std::uint64_t copy(std::uint64_t total_bytes) {
+    storage::Segment& segment = *segments_.front();
+    segment.set_copied_by(io::DiskClass::kRepair);
+    while (segment.bytes() < total_bytes) {
+      for (std::uint64_t chunk = batch_.size(); chunk < limits::kRepairChunkBytes;) chunk += append(segment);
+      bool may_go_on = false;
+      segment.when_caught_up(storage::kCopyBacklogBytes, [&] { may_go_on = true; });
+      require(world_.run_until([&] { return may_go_on; }, 10s), "a copy does not catch up");
+      world_.run_for(200us);
+    }
+    return segment.bytes();
+  }
+
+  /// Reads each partition from where the last call has ended.
+  std::uint64_t read_to_end() {
+    std::uint64_t bytes = 0;
+    for (std::size_t i = 0; i < segments_.size(); ++i) {
+      for (const Offset end = segments_[i]->durable_end(); positions_[i] < end;) {
+        storage::Batches batches;
+        segments_[i]->read(positions_[i], end, limits::kMiB, [&](auto read) { batches = std::move(read).value(); });
+        require(world_.run_until([&] { return !batches.empty(); }, 10s), "a read does not end");
+        bytes += total_size(batches);
+        positions_[i] = storage::parse_batch_header(batches.back().view())->end_offset();
+      }
+    }
+    return bytes;
+  }
+
+  void flush_and_drop_cache() {
+    world_.run_for(3 * limits::kWalQuietDelay);
+    volume_.drop_cache();
+  }
+
+  /// `load` returns its bytes. What the shard writes within a second after it counts, too.
+  DeviceCosts count(const std::function<std::uint64_t()>& load) {
+    world_.run_for(1s);
+    const auto before = volume_.counts();
+    const auto bytes = static_cast<double>(load());
+    world_.run_for(1s);
+    const auto& after = volume_.counts();
+    return {static_cast<double>(after.written_bytes - before.written_bytes) / bytes,
+            static_cast<double>(after.read_bytes - before.read_bytes) / bytes,
+            static_cast<double>(after.operations - before.operations) / bytes * kMb};
+  }
+
+ private:
+  std::size_t append(storage::Segment& segment) {
+    std::string batch = batch_;
+    store_big<std::uint64_t>(batch.data(), segment.end().value());  // the CRC does not cover the offset
+    require(segment.append(SharedBytes(std::move(batch))).has_value(), "an append was refused");
+    return batch_.size();
+  }
+
+  io::SimWorld world_{1};
+  io::SimLoop& loop_ = world_.make_loop("shard");
+  MemoryDisk content_;
+  testing_fakes::SimVolume volume_{world_, content_};
+  std::unique_ptr<storage::ShardStore> store_;
+  std::vector<storage::Segment*> segments_;
+  std::vector<Offset> positions_;
+  std::size_t next_ = 0;
+  std::string batch_;
+};
+
+/// Each load of writes first runs until the WAL reuses its files.
+DeviceCosts paced_writes(std::size_t partitions, std::size_t records, std::uint64_t rate, io::Duration time) {
+  Shard shard(partitions, records, false);
+  shard.write_paced(rate, time);
+  return shard.count([&] { return shard.write_paced(rate, time); });
+}
+
+DeviceCosts writes_at_full_speed(std::size_t records, std::uint64_t batches_in_flight) {
+  Shard shard(12, records, false);
+  shard.write_paced(30 * kMb, 8s);
+  return shard.count([&] { return shard.write_at_full_speed(batches_in_flight, 5s); });
+}
+
+DeviceCosts lagging_reader() {
+  Shard shard(12, 15, true);
+  shard.write_paced(30 * kMb, 8s);
+  shard.read_to_end();
+  return shard.count([&] {
+    std::uint64_t bytes = 0;
+    for (int poll = 0; poll < 6; ++poll) {
+      shard.write_paced(20 * kMb, 500ms);
+      bytes += shard.read_to_end();
+    }
+    return bytes;
+  });
+}
+
+DeviceCosts backlog() {
+  Shard shard(4, 15, true);
+  shard.write_paced(20 * kMb, 3s);
+  shard.flush_and_drop_cache();
+  return shard.count([&] { return shard.read_to_end(); });
+}
+
+DeviceCosts copy_of_a_segment() {
+  Shard shard(1, 15, false);
+  return shard.count([&] { return shard.copy(100 * kMb); });
+}
+
+const std::vector<std::pair<std::string, std::function<DeviceCosts()>>> kLoads = {
+    {"16k-batches-at-30-mb-s", [] { return paced_writes(12, 15, 30 * kMb, 8s); }},
+    {"16k-batches-full-speed", [] { return writes_at_full_speed(15, 10); }},
+    {"900k-batches-full-speed", [] { return writes_at_full_speed(880, 1); }},
+    {"1000-partitions-10-mb-s", [] { return paced_writes(1'000, 1, 10 * kMb, 60s); }},
+    {"writer-and-late-reader", lagging_reader},
+    {"backlog", backlog},
+    {"copy-of-a-segment", copy_of_a_segment},
+};
+
+std::map<std::string, DeviceCosts> read_budget(const std::string& path) {
+  std::map<std::string, DeviceCosts> budget;
+  std::ifstream file(path);
+  for (std::string line; std::getline(file, line);) {
+    std::istringstream words(line);
+    std::string name;
+    DeviceCosts costs{};
+    if (words >> name >> costs[0] >> costs[1] >> costs[2]) budget[name] = costs;
+  }
+  return budget;
+}
+
+}  // namespace
+
+bool compare_device_counts(const std::string& budget_path, bool update) {
+  const auto budget = read_budget(budget_path);
+  std::string file =
+      "# What a load costs a cloud volume at most (./dev bench budget compares, ./dev bench budget --update writes "
+      "this file).\n"
+      "# load, then bytes written and bytes read for each of its bytes, and operations for each of its MB\n";
+  bool within = true;
+  fmt::print("\n{:<26}{:>22}{:>24}{:>24}\n", "on a simulated volume", "written a byte", "read a byte",
+             "operations a MB");
+  for (const auto& [name, load] : kLoads) {
+    const DeviceCosts costs = load();
+    file += fmt::format("{:<26}{:8.3f}{:8.3f}{:8.1f}\n", name, costs[0], costs[1], costs[2]);
+    require(update || budget.contains(name), "a load has no line in the budget of the device");
+    fmt::print("{:<24}", name);
+    for (std::size_t i = 0; i < costs.size(); ++i) {
+      const double allowed = update ? costs[i] : budget.at(name)[i];
+      const Verdict verdict = judge(costs[i], allowed, kDeviceMargin);
+      within &= verdict != Verdict::kOver;
+      const char* const remark = verdict == Verdict::kOver ? " OVER" : "";
+      fmt::print("{:>24}", fmt::format("{:.2f} of {:.2f}{}", costs[i], allowed,
+                                       verdict == Verdict::kWellBelow ? " below" : remark));
+    }
+    fmt::print("\n");
+  }
+  if (update) std::ofstream(budget_path) << file;
+  return within;
+}
+
+}  // namespace walrus::budget
