@@ -1,7 +1,7 @@
 walrus_module(bench COLD PUBLIC walrus_client walrus_protocol PRIVATE walrus_base walrus_security walrus_embedded Threads::Threads CLI11::CLI11
   nlohmann_json::nlohmann_json PkgConfig::URING)
 get_target_property(sources walrus_bench SOURCES)
-list(FILTER sources EXCLUDE REGEX "/(micro|kafka)/")  # programs of their own
+list(FILTER sources EXCLUDE REGEX "/(micro|kafka|volume)/")  # programs of their own
 set_target_properties(walrus_bench PROPERTIES SOURCES "${sources}")
 target_include_directories(walrus_bench PUBLIC ${PROJECT_SOURCE_DIR})
 # A peer of the engine benchmark only; without it those rows are skipped, and say so.
@@ -18,3 +18,4 @@ walrus_compile_as(walrus-bench cold)
 install(TARGETS walrus-bench RUNTIME)
 add_subdirectory(micro)
 add_subdirectory(kafka)
+add_subdirectory(volume)

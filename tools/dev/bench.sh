@@ -53,7 +53,8 @@ needs_node() {
 # the preset dev, too.
 bench_budget() {
   build dev walrus-budget
-  "$(program dev walrus-budget)" --budget "$ROOT/tests/budget/budget.txt" --dir "$BUILD_ROOT" "$@"
+  "$(program dev walrus-budget)" --budget "$ROOT/tests/budget/budget.txt" --device-budget "$ROOT/tests/budget/device.txt" \
+    --dir "$BUILD_ROOT" "$@"
 }
 
 bench_cluster() {
@@ -69,7 +70,7 @@ bench_script() {
   local each programs=(walrusd walrus-bench) paths=()
   case $name in
     curves) programs+=(metadata_benchmark) ;;
-    kafka) programs+=(kafka-load) ;;
+    kafka) programs+=(kafka-load emulated-volume) ;;
     mirror | start) programs=(walrusd) ;;
     state) programs+=(add_evicted_segments) ;;
   esac

@@ -2,8 +2,9 @@
 """walrusd beside a real Apache Kafka, with the same client for both, round by round.
 
 Called by `./dev bench kafka`. Prints tables in Markdown. It needs Java, Maven and librdkafka-dev; Kafka's jars come by name
-into the build directory. Each server is one node, except in the rows three-nodes, streams and background, and all
-keep their data on the same disk. The rows from transactions on use franz-go or the Java client; franz-go needs Go.
+into the build directory. Each server is one node, except in the rows three-nodes, streams, background and volumes. All
+keep their data on the same disk, except in the rows volume and volumes, which emulate cloud volumes and need root. The rows
+from transactions on use franz-go or the Java client; franz-go needs Go.
 """
 import argparse
 import functools
@@ -11,6 +12,7 @@ import json
 import pathlib
 import re
 import shutil
+import signal
 import statistics
 import subprocess
 import sys
@@ -22,6 +24,7 @@ from apache_kafka import LIBRARIES, VERSION, ApacheKafka, fetch_jars
 from bench_background import measure_background
 from bench_kafka_cluster import NODES, compare
 from bench_kafka_streams import CONDITIONS, compare_streams
+from bench_kafka_volumes import VOLUMES, compare_on_volumes
 from bench_nodes import processor_seconds
 from bench_servers import Programs, Server, Trouble, Walrus, busy, free_ports, machine
 
@@ -51,7 +54,7 @@ ROWS = [
 # The arguments of franz-load, by the title of the table.
 TRANSACTIONS = {f"transactions of one record, protocol {protocol}, {who}": [f"-producers={count}", f"-v1={protocol == 'v1'}"]
                 for protocol in ("v2", "v1") for count, who in ((64, "64 producers"), (1, "one producer"))}
-CLUSTER_NAMES = [*NODES, *CONDITIONS, "background"]
+CLUSTER_NAMES = [*NODES, *CONDITIONS, "background", *VOLUMES]
 NAMES = [*(row.name for row in ROWS), "transactions", "cleaning", *CLUSTER_NAMES]
 
 Figures = dict[str, dict[str, float]]  # by the title of the table
@@ -178,6 +181,7 @@ def main() -> None:
     parser.add_argument("--only", type=lambda text: text.split(","), help=f"rows: {', '.join(NAMES)}")
     parser.add_argument("--against", type=pathlib.Path, metavar="WALRUSD", help="another build of walrusd in the place of Kafka")
     chosen = parser.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # stops the servers, and unmounts the volumes
     if unknown := set(chosen.only or []) - set(NAMES):
         parser.error(f"no such row: {', '.join(sorted(unknown))}")
     programs = {pathlib.Path(path).name: path for path in chosen.programs}
@@ -206,6 +210,8 @@ def main() -> None:
                         compare(name, folder, programs, jars, chosen.against, chosen.rounds, max(chosen.records // 10, 2000))
                     elif name in CONDITIONS:
                         compare_streams(name, folder, programs | {"franz-load": client.franz_load}, jars, chosen.against, chosen.rounds)
+                    elif name in VOLUMES:
+                        compare_on_volumes(name, folder, programs | {"franz-load": client.franz_load}, jars, chosen.against, chosen.rounds)
                     else:
                         measure_background(folder, programs | {"franz-load": client.franz_load}, chosen.rounds)
                 except Trouble as trouble:

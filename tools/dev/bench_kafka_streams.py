@@ -41,7 +41,7 @@ class Cluster:
 
     def create(self, topic: str, partitions: int) -> str:
         """Reuses a topic that exists: idle partitions of earlier rounds would cost Kafka's followers time in each Fetch."""
-        command = [*self.command, f"-topic={topic}", f"-create={partitions}"]
+        command = [*self.command, f"-topic={topic}", f"-create={partitions}", f"-replicas={len(self.nodes)}"]
         if topic not in self.topics and subprocess.run(command, stdout=subprocess.DEVNULL, check=False).returncode != 0:
             raise Trouble(f"the topic {topic} was not created")
         self.topics.add(topic)

@@ -15,6 +15,7 @@ from apache_kafka import ApacheKafka
 from bench_servers import Programs, Server, Trouble, Walrus, ask, free_ports
 
 Node = TypeVar("Node", bound=Server)
+Parents = str | Sequence[str]  # the folder in which the nodes make theirs, or one for each node
 Relay = Callable[[dict[int, int]], None]  # starts to pass connections on, from each port to its target
 
 
@@ -60,11 +61,15 @@ class WalrusNode(Walrus):
         return json.loads(ask(self.port, "METRICS")[3:])
 
 
+def parent_of(parents: Parents, index: int) -> str:
+    return parents if isinstance(parents, str) else parents[index]
+
+
 @contextlib.contextmanager
-def walrus_nodes(parent: str, programs: Programs, count: int, flags: Sequence[str] = (),
+def walrus_nodes(parents: Parents, programs: Programs, count: int, flags: Sequence[str] = (),
                  relay: Relay | None = None) -> Iterator[list[WalrusNode]]:
     ports = free_ports(5 * count)
-    nodes = [WalrusNode(parent, programs, index + 1, ports[index:4 * count:count]) for index in range(count)]
+    nodes = [WalrusNode(parent_of(parents, index), programs, index + 1, ports[index:4 * count:count]) for index in range(count)]
     for node, relayed in zip(nodes, ports[4 * count:]):
         node.flags += [*flags, *(["--raft-advertise-port", str(relayed)] if relay else [])]
     if relay:
@@ -76,12 +81,12 @@ def walrus_nodes(parent: str, programs: Programs, count: int, flags: Sequence[st
         yield nodes
 
 
-def kafka_nodes(parent: str, jars: pathlib.Path, count: int,
+def kafka_nodes(parents: Parents, jars: pathlib.Path, count: int,
                 relay: Relay | None = None) -> contextlib.AbstractContextManager[list[ApacheKafka]]:
-    return running(configure_kafka_nodes(parent, jars, count, relay))
+    return running(configure_kafka_nodes(parents, jars, count, relay))
 
 
-def configure_kafka_nodes(parent: str, jars: pathlib.Path, count: int, relay: Relay | None = None) -> list[ApacheKafka]:
+def configure_kafka_nodes(parents: Parents, jars: pathlib.Path, count: int, relay: Relay | None = None) -> list[ApacheKafka]:
     """Each node is a broker and a controller, and does not sync."""
     ports = free_ports(4 * count)
     controllers, internal = ports[count:2 * count], ports[2 * count:3 * count]
@@ -89,7 +94,7 @@ def configure_kafka_nodes(parent: str, jars: pathlib.Path, count: int, relay: Re
     if relay:
         relay(dict(zip(advertised, internal)))
     voters = ",".join(f"{index + 1}@127.0.0.1:{port}" for index, port in enumerate(controllers))
-    nodes = [ApacheKafka(parent, jars, port) for port in ports[:count]]
+    nodes = [ApacheKafka(parent_of(parents, index), jars, port) for index, port in enumerate(ports[:count])]
     cluster_id = str(uuid.uuid4())
     for index, node in enumerate(nodes):
         node.format_arguments = ("--cluster-id", cluster_id)

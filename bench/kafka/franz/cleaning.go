@@ -54,6 +54,9 @@ func cleaning(admin *kadm.Client) map[string]float64 {
 	if dirty < float64(*records*valueBytes) {
 		log.Fatalf("the topic has only %.0f bytes", dirty)
 	}
+	if *cold {
+		ready()
+	}
 	until, cleaned := context.WithCancel(ctx)
 	began := time.Now()
 	go func() {

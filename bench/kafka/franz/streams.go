@@ -17,15 +17,17 @@ import (
 
 var (
 	topicName = flag.String("topic", "", "of -create, -write and -read")
-	toCreate  = flag.Int("create", 0, "create the topic with so many partitions and three replicas")
+	toCreate  = flag.Int("create", 0, "create the topic with so many partitions")
+	replicas  = flag.Int("replicas", 3, "of -create")
 	rate      = flag.Int("write", -1, "write so many keyed records of 1 KiB a second; 0: as many as possible")
 	toRead    = flag.Int("read", -1, "read so many records from the start; 0: follow the end")
+	linger    = flag.Duration("linger", 10*time.Millisecond, "of -write; the default is franz-go's")
+	pollPause = flag.Duration("poll-pause", 0, "of -read, between two polls")
 )
 
 const (
-	linger     = 10 * time.Millisecond // franz-go's default
-	batchBytes = 16384                 // the Java client's default
-	maxUnacked = 2000                  // records
+	batchBytes = 16384 // the Java client's default
+	maxUnacked = 2000  // records
 )
 
 // ready tells the caller that the client has connected, and returns when the caller has written a line. The context is done
@@ -43,7 +45,7 @@ func ready() context.Context {
 
 // create also writes to each partition, so that all have a leader afterwards.
 func create(admin *kadm.Client) map[string]float64 {
-	must(admin.CreateTopic(ctx, int32(*toCreate), 3, nil, *topicName))
+	must(admin.CreateTopic(ctx, int32(*toCreate), int16(*replicas), nil, *topicName))
 	client := connect(*topicName, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1))
 	var records []*kgo.Record
 	for index := range *toCreate {
@@ -55,7 +57,7 @@ func create(admin *kadm.Client) map[string]float64 {
 
 // write counts the latency of a record from when it was due.
 func write(*kadm.Client) map[string]float64 {
-	client := connect(*topicName, kgo.ProducerLinger(linger), kgo.ProducerBatchMaxBytes(batchBytes), kgo.MaxBufferedRecords(maxUnacked))
+	client := connect(*topicName, kgo.ProducerLinger(*linger), kgo.ProducerBatchMaxBytes(batchBytes), kgo.MaxBufferedRecords(maxUnacked))
 	value := make([]byte, valueBytes)
 	must(rand.Read(value))
 	var lock sync.Mutex
@@ -106,6 +108,7 @@ func read(*kadm.Client) map[string]float64 {
 		}
 		check(fetches.Err())
 		count += fetches.NumRecords()
+		time.Sleep(*pollPause)
 	}
 	return map[string]float64{"records": float64(count), "seconds": time.Since(began).Seconds()}
 }
