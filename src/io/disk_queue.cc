@@ -198,8 +198,9 @@ DiskScheduler::Piece DiskQueue::next_piece(DiskClass disk_class, const Request& 
     const std::uint64_t left = request.size - request.started;
     std::uint64_t length = std::min(left, std::max(unit, urgent_room / unit * unit));
     // The kernel writes back whole folios, which are aligned to their size.
-    if (request.kind == Request::Kind::kWriteBack && length < left)
+    if (request.kind == Request::Kind::kWriteBack && length < left) {
       length -= (request.position + request.started) % unit;
+    }
     piece.operation = request.kind == Request::Kind::kRead ? DiskOperation::kRead : DiskOperation::kWrite;
     piece.cost = DiskCost::of_transfer(request.reads_on ? std::max(length, unit) : length);
   }

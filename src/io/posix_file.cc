@@ -50,7 +50,7 @@ int write_zeros(int fd, std::uint64_t position, std::uint64_t end) {
 /// Asks cachestat(2), which Linux has from 6.5 on. Where that is missing or forbidden, the range may be cached.
 bool may_be_cached(int fd, std::uint64_t position, std::uint64_t size) {
   constexpr long kCachestat = 451;  // on all architectures; Debian 12's headers lack it
-  static const auto kPageBytes = static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+  static const auto page_bytes = static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
   static std::atomic<bool> is_missing = false;
   if (is_missing) return true;
   const std::array<std::uint64_t, 2> range{position, size};
@@ -59,7 +59,7 @@ bool may_be_cached(int fd, std::uint64_t position, std::uint64_t size) {
     if (errno == ENOSYS) is_missing = true;
     return true;
   }
-  return counts[0] > (position + size - 1) / kPageBytes - position / kPageBytes;
+  return counts[0] > (position + size - 1) / page_bytes - position / page_bytes;
 }
 
 }  // namespace

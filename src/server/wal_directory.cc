@@ -116,9 +116,10 @@ class Placement {
     for (const std::uint64_t shard : shards_) WALRUS_TRY(place(shard));
     const Status renewed = root_.renew_pairing();
     if (!renewed && renewed.error().code != ErrorCode::kDiskFull) return fail(renewed.error());
-    if (!renewed)
+    if (!renewed) {
       log::warn("{}; until the next start, a copy of the data directory is not told from it",
                 renewed.error().message());
+    }
     if (wal_volume(config_).empty()) log::warn("--wal-dir is on the volume of the data, which makes nothing faster");
     return lock;
   }
@@ -158,8 +159,10 @@ class Placement {
     WALRUS_TRY(check_link(disk_, wal, config_, own_));
     // The node of the original data directory may be running on these logs.
     const WalRoot source = root_of(disk_, wal, config_);
-    if (!source.has_owner() || is_same_directory(source.path(), root_.path()) || source_locks_.contains(source.path()))
+    if (!source.has_owner() || is_same_directory(source.path(), root_.path()) ||
+        source_locks_.contains(source.path())) {
       return {};
+    }
     auto lock = take_lock(disk_, source.path());
     if (!lock && lock.error().code == ErrorCode::kLocked) return fail(lock.error());
     source_locks_[source.path()] = lock ? *std::move(lock) : nullptr;  // a read-only volume has no writer

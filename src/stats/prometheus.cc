@@ -144,7 +144,6 @@ void add_node_series(Exposition& out, const NodeMetrics& metrics) {
   if (metrics.disk_free_inodes) {
     out.gauge("disk_free_inodes", "files that can still be made there", *metrics.disk_free_inodes);
   }
-  add_disk_series(out, metrics);
   out.gauge("scrub_running", "1 while a scrub is in progress", metrics.scrub.running ? 1 : 0);
   out.gauge("scrub_finished_timestamp_seconds", "when the last scrub was finished; 0: never",
             metrics.scrub.finished_ms / 1'000);
@@ -341,6 +340,7 @@ void add_group_series(Exposition& out, const Collector& collector, const metadat
 std::string prometheus_text(const Collector& collector, const metadata::View& view, const Viewer& viewer) {
   Exposition out;
   add_node_series(out, collector.node());
+  add_disk_series(out, collector.node());
   add_problem_series(out, collector.node(), viewer);
   const admin::OpenTransactions open = collector.transactions();
   out.gauge("transactions_open", "open transactions of the cluster", open.count);

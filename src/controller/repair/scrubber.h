@@ -1,11 +1,11 @@
 // Reads the replicas and the WAL of one shard from the disk, so that damage is found while other nodes still have good
 // replicas (docs/internals/paths/repair.md). node/node_scrub.h says when.
 //
-// Happy path: a round goes from segment to segment at the pace of the rate limit, and compares each with the hash that
-// was sealed. If a replica is damaged and another node has sent all of the segment intact, this node is removed from
-// the holders; then the file goes to the quarantine, and repair.h makes a new replica, here or elsewhere. If no other
-// replica is intact, this one takes the batches that it lacks from the other replicas, or is replaced from the bucket.
-// An open segment is sealed first. A damaged index is rebuilt, and a damaged WAL continues in new files.
+// Happy path: a round goes from segment to segment in its turns at the disk's scheduler, and compares each with the
+// hash that was sealed. If a replica is damaged and another node has sent all of the segment intact, this node is
+// removed from the holders; then the file goes to the quarantine, and repair.h makes a new replica, here or elsewhere.
+// If no other replica is intact, this one takes the batches that it lacks from the other replicas, or is replaced from
+// the bucket. An open segment is sealed first. A damaged index is rebuilt, and a damaged WAL continues in new files.
 //
 // suspect() checks a segment at once. Segments whose file failed a write or sync are checked in the same way: otherwise
 // their WAL files would be kept until the next start.
