@@ -1,7 +1,11 @@
 #include "io/disk_queue.h"
 
 #include <algorithm>
+#include <bit>
+#include <functional>
+#include <type_traits>
 #include <utility>
+#include <variant>
 #include <vector>
 
 namespace walrus::io {
@@ -18,8 +22,10 @@ struct DiskQueue::Request {
   DiskCost dirty = {};    // of a sync
   Disk* disk = nullptr;   // of a directory
   std::string path = {};  // of a directory
-  ReadDone done = {};     // gets the bytes transferred
+  std::variant<Done, ReadDone> done = {};
 
+  // Calls on_piece_done() unless the queue is closed. Since the request has it, a piece's callback needs no allocation.
+  std::move_only_function<void(Request*, std::uint64_t, Result<std::size_t>)> on_piece_done = {};
   std::uint64_t started = 0;  // bytes
   std::size_t pieces_in_flight = 0;
   std::uint64_t transferred = size;  // less after a piece has met the end of the file
@@ -45,20 +51,22 @@ struct DiskQueue::Request {
     // A full disk is reported only when no piece has failed for another reason.
     const bool is_worse = status || status.error().code == ErrorCode::kDiskFull;
     if (!result && is_worse) status = fail(std::move(result.error()));
-    if (result && *result < length) transferred = std::min(transferred, offset + *result);
+    if (kind == Kind::kRead && result && *result < length) transferred = std::min(transferred, offset + *result);
     return --pieces_in_flight == 0 && started == size;
   }
 
-  /// Hands the piece of `length` bytes at `offset` to the disk.
-  void issue(Loop& loop, std::uint64_t offset, std::uint64_t length, ReadDone ended) const {
+  /// Hands the piece of `length` bytes at `offset` to the disk. `ended` gets a Status, or the result of a read.
+  void issue(Loop& loop, std::uint64_t offset, std::uint64_t length, auto ended) const {
     if (kind == Kind::kRead) return file->async_read(position + offset, memory + offset, length, std::move(ended));
-    Done whole = [length, ended = std::move(ended)](Status result) mutable {
-      ended(result ? Result<std::size_t>(length) : fail(std::move(result.error())));
-    };
-    if (kind == Kind::kWrite) return file->async_write(position + offset, {memory + offset, length}, std::move(whole));
-    if (kind == Kind::kWriteBack) return file->async_write_back(position + offset, length, std::move(whole));
-    if (kind == Kind::kSync) return file->async_sync(std::move(whole));
-    disk->async_sync_directory(path, loop, std::move(whole));
+    if (kind == Kind::kWrite) return file->async_write(position + offset, {memory + offset, length}, std::move(ended));
+    if (kind == Kind::kWriteBack) return file->async_write_back(position + offset, length, std::move(ended));
+    if (kind == Kind::kSync) return file->async_sync(std::move(ended));
+    disk->async_sync_directory(path, loop, std::move(ended));
+  }
+
+  void complete() {
+    if (auto* plain = std::get_if<Done>(&done)) return (*plain)(std::move(status));
+    std::get<ReadDone>(done)(status ? Result<std::size_t>(transferred) : fail(std::move(status.error())));
   }
 };
 
@@ -66,14 +74,14 @@ namespace {
 
 /// The loop copies from the page cache itself, and its writers wait meanwhile.
 constexpr std::uint64_t kCachedBytesPerTurn = 512 << 10;
-
-ReadDone without_count(Done done) {
-  return [done = std::move(done)](Result<std::size_t> result) mutable {
-    done(result ? Status() : fail(std::move(result.error())));
-  };
-}
+constexpr std::size_t kUsualPiecesInFlight = 16;
 
 }  // namespace
+
+DiskQueue::DiskQueue(Loop& loop, std::shared_ptr<DiskScheduler> scheduler)
+    : loop_(loop), scheduler_(std::move(scheduler)) {
+  started_.reserve(kUsualPiecesInFlight);
+}
 
 void DiskQueue::read(DiskClass disk_class, File& file, std::uint64_t position, char* into, std::size_t size,
                      ReadDone done, bool reads_on) {
@@ -105,7 +113,7 @@ void DiskQueue::look_up_reads() {
     }
   }
   if (!lookups_.empty()) look_up_soon();
-  auto end = guard_.wrap([](Request& hit) { hit.done(hit.transferred); });  // a callback may close the queue
+  auto end = guard_.wrap([](Request& hit) { hit.complete(); });  // a callback may close the queue
   for (const RequestPtr& hit : hits) end(*hit);
 }
 
@@ -115,27 +123,22 @@ void DiskQueue::write(DiskClass disk_class, File& file, std::uint64_t position, 
                       .position = position,
                       .memory = const_cast<char*>(bytes.data()),  // a write only reads it
                       .size = bytes.size(),
-                      .done = without_count(std::move(done))});
+                      .done = std::move(done)});
 }
 
 void DiskQueue::write_back(DiskClass disk_class, File& file, std::uint64_t position, std::uint64_t size, Done done) {
-  submit(disk_class, {.kind = Request::Kind::kWriteBack,
-                      .file = &file,
-                      .position = position,
-                      .size = size,
-                      .done = without_count(std::move(done))});
+  submit(
+      disk_class,
+      {.kind = Request::Kind::kWriteBack, .file = &file, .position = position, .size = size, .done = std::move(done)});
 }
 
 void DiskQueue::sync(DiskClass disk_class, File& file, DiskCost dirty, Done done) {
-  submit(disk_class,
-         {.kind = Request::Kind::kSync, .file = &file, .dirty = dirty, .done = without_count(std::move(done))});
+  submit(disk_class, {.kind = Request::Kind::kSync, .file = &file, .dirty = dirty, .done = std::move(done)});
 }
 
 void DiskQueue::sync_directory(DiskClass disk_class, Disk& disk, std::string path, Done done) {
-  submit(disk_class, {.kind = Request::Kind::kSyncDirectory,
-                      .disk = &disk,
-                      .path = std::move(path),
-                      .done = without_count(std::move(done))});
+  submit(disk_class,
+         {.kind = Request::Kind::kSyncDirectory, .disk = &disk, .path = std::move(path), .done = std::move(done)});
 }
 
 void DiskQueue::set_urgent_flush_bytes(std::uint64_t bytes) {
@@ -153,10 +156,15 @@ void DiskQueue::close() {
 }
 
 void DiskQueue::on_turn(DiskClass disk_class) {
-  loop_.post(guard_.wrap([this, disk_class] {
+  if (turns_.fetch_or(1U << std::to_underlying(disk_class)) == 0) loop_.post(guard_.wrap([this] { take_turns(); }));
+}
+
+void DiskQueue::take_turns() {
+  for (std::uint32_t turns = turns_.exchange(0); turns != 0; turns &= turns - 1) {
+    const auto disk_class = static_cast<DiskClass>(std::countr_zero(turns));
     start(*std::exchange(queues_[std::to_underlying(disk_class)].waiting, std::nullopt));
     advance(disk_class);
-  }));
+  }
 }
 
 void DiskQueue::set_alarm(TimePoint at) {
@@ -169,6 +177,9 @@ void DiskQueue::submit(DiskClass disk_class, Request request) {
 }
 
 void DiskQueue::enqueue(DiskClass disk_class, RequestPtr request) {
+  request->on_piece_done = guard_.wrap([this](Request* of, std::uint64_t number, Result<std::size_t> result) {
+    on_piece_done(*of, number, std::move(result));
+  });
   queues_[std::to_underlying(disk_class)].requests.push_back(std::move(request));
   advance(disk_class);
 }
@@ -210,7 +221,7 @@ DiskScheduler::Piece DiskQueue::next_piece(DiskClass disk_class, const Request& 
 
 void DiskQueue::start(const DiskScheduler::Piece& piece) {
   std::deque<RequestPtr>& requests = queues_[std::to_underlying(piece.disk_class)].requests;
-  const RequestPtr request = requests.front();
+  RequestPtr request = requests.front();  // not const, so that its copy in a callback can be moved
   const std::uint64_t offset = request->started;
   const std::uint64_t length = std::min(piece.cost.bytes, request->size - offset);
   request->started += length;
@@ -219,17 +230,18 @@ void DiskQueue::start(const DiskScheduler::Piece& piece) {
 
   const std::uint64_t number = ++pieces_;
   if (piece.urgent) urgent_ += scheduler_->weight_of(piece.cost);
-  auto ended = guard_.wrap([this, request, piece, number, offset, length](Result<std::size_t> result) {
-    const bool was_last = request->end_piece(offset, length, std::move(result));
-    on_piece_done(piece, number);
-    if (!was_last) return;
-    if (!request->status) return request->done(fail(std::move(request->status.error())));
-    request->done(request->transferred);
-  });
+  started_.push_back({number, piece, offset, length});
+  auto ended = [request, number]<class Value>(Result<Value> result) {
+    if constexpr (std::is_void_v<Value>) {
+      request->on_piece_done(request.get(), number, result ? Result<std::size_t>(0) : fail(std::move(result.error())));
+    } else {
+      request->on_piece_done(request.get(), number, std::move(result));
+    }
+  };
   if (request->kind == Request::Kind::kRead) {
     // Another reader may have fetched the piece while it waited. As a probe it would make the disk seem fast.
     if (const auto cached = request->file->read_cached(request->position + offset, request->memory + offset, length)) {
-      return loop_.post([read = *cached, ended = std::move(ended)]() mutable { ended(read); });
+      return loop_.post([read = Result<std::size_t>(*cached), ended = std::move(ended)] { ended(read); });
     }
     if (length < piece.cost.bytes) request->file->will_read(request->position + offset, piece.cost.bytes);
   }
@@ -248,7 +260,16 @@ void DiskQueue::begin_probe(std::uint64_t number, DiskOperation operation) {
   });
 }
 
-void DiskQueue::on_piece_done(const DiskScheduler::Piece& piece, std::uint64_t number) {
+void DiskQueue::on_piece_done(Request& request, std::uint64_t number, Result<std::size_t> result) {
+  const auto found = std::ranges::lower_bound(started_, number, {}, &StartedPiece::number);
+  const StartedPiece ended = *found;
+  started_.erase(found);
+  const bool was_last = request.end_piece(ended.offset, ended.length, std::move(result));
+  finish(ended.piece, number);
+  if (was_last) request.complete();
+}
+
+void DiskQueue::finish(const DiskScheduler::Piece& piece, std::uint64_t number) {
   const TimePoint now = loop_.now();
   std::optional<DiskProbe> measured;
   if (probe_ && probe_->piece == number) {

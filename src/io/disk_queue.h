@@ -8,6 +8,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -16,6 +17,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "io/callback_guard.h"
 #include "io/disk_scheduler.h"
@@ -25,7 +27,7 @@ namespace walrus::io {
 
 class DiskQueue final : private DiskScheduler::Client {
  public:
-  DiskQueue(Loop& loop, std::shared_ptr<DiskScheduler> scheduler) : loop_(loop), scheduler_(std::move(scheduler)) {}
+  DiskQueue(Loop& loop, std::shared_ptr<DiskScheduler> scheduler);
   ~DiskQueue() override { close(); }
   DiskQueue(const DiskQueue&) = delete;
   DiskQueue& operator=(const DiskQueue&) = delete;
@@ -59,6 +61,13 @@ class DiskQueue final : private DiskScheduler::Client {
     std::deque<RequestPtr> requests;              // those with a part that has not started
     std::optional<DiskScheduler::Piece> waiting;  // the next piece of the first request, until its turn
   };
+  /// A piece that the disk is working on.
+  struct StartedPiece {
+    std::uint64_t number = 0;
+    DiskScheduler::Piece piece;
+    std::uint64_t offset = 0;  // in its request
+    std::uint64_t length = 0;
+  };
   /// The piece whose latency is being measured.
   struct Probe {
     std::uint64_t piece = 0;
@@ -69,6 +78,7 @@ class DiskQueue final : private DiskScheduler::Client {
   void on_turn(DiskClass disk_class) override;
   void set_alarm(TimePoint at) override;
 
+  void take_turns();
   void look_up_soon();
   void look_up_reads();
   void submit(DiskClass disk_class, Request request);
@@ -77,7 +87,8 @@ class DiskQueue final : private DiskScheduler::Client {
   DiskScheduler::Piece next_piece(DiskClass disk_class, const Request& request) const;
   void start(const DiskScheduler::Piece& piece);
   void begin_probe(std::uint64_t number, DiskOperation operation);
-  void on_piece_done(const DiskScheduler::Piece& piece, std::uint64_t number);
+  void on_piece_done(Request& request, std::uint64_t number, Result<std::size_t> result);
+  void finish(const DiskScheduler::Piece& piece, std::uint64_t number);
 
   Loop& loop_;
   const std::shared_ptr<DiskScheduler> scheduler_;
@@ -86,6 +97,8 @@ class DiskQueue final : private DiskScheduler::Client {
   std::uint64_t max_urgent_ = 0;                          // set_urgent_flush_bytes()
   std::uint64_t urgent_ = 0;                              // the weight of the urgent pieces in flight
   std::uint64_t pieces_ = 0;                              // how many have started
+  std::vector<StartedPiece> started_;                     // by number
+  std::atomic<std::uint32_t> turns_{0};                   // a bit for each class whose turn has come; any thread
   std::optional<Probe> probe_;
   Timer probe_deadline_;
   Timer alarm_;

@@ -1,6 +1,7 @@
 #include "io/timer_heap.h"
 
 #include <algorithm>
+#include <iterator>
 
 namespace walrus::io {
 
@@ -50,10 +51,9 @@ TimerHeap::Entry TimerHeap::pop() {
 }
 
 void TimerHeap::drop_cancelled() {
-  // Destroyed at the end, when the heap is in order again: a task's destructor may come back here.
-  std::vector<Entry> cancelled;
   const auto first_cancelled = std::partition(heap_.begin(), heap_.end(), [](const Entry& e) { return *e.armed; });
-  std::move(first_cancelled, heap_.end(), std::back_inserter(cancelled));
+  // Destroyed at the end, when the heap is in order again: a task's destructor may come back here.
+  const std::vector<Entry> cancelled(std::make_move_iterator(first_cancelled), std::make_move_iterator(heap_.end()));
   heap_.erase(first_cancelled, heap_.end());
   std::ranges::make_heap(heap_, later);
   purge_at_ = std::max<std::size_t>(64, 2 * heap_.size());

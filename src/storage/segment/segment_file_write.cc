@@ -41,10 +41,10 @@ void SegmentFile::append(std::vector<SharedBytes> batches, bool is_run, io::Done
   if (!file) return complete_later(fail(file.error()), std::move(done));
   dirty_ = *file;
   appending_ = true;
-  writer_.write(dirty_, written_.position, batches, is_run,
-                [self = shared_from_this(), batches, done = std::move(done)](Status status) mutable {
-                  self->finish_append(batches, std::move(status), std::move(done));
-                });
+  auto on_written = [self = shared_from_this(), batches, done = std::move(done)](Status status) mutable {
+    self->finish_append(batches, std::move(status), std::move(done));
+  };
+  writer_.write(dirty_, written_.position, std::move(batches), is_run, std::move(on_written));
 }
 
 void SegmentFile::finish_append(const std::vector<SharedBytes>& batches, Status status, io::Done done) {

@@ -22,6 +22,13 @@ Body body_of(std::uint64_t position, std::uint64_t bytes) {
   return {(position + kBlock - 1) / kBlock * kBlock, (position + bytes) / kBlock * kBlock};
 }
 
+void copy_joined(const std::vector<SharedBytes>& batches, char* to) {
+  for (const SharedBytes& batch : batches) {
+    std::memcpy(to, batch.data(), batch.size());
+    to += batch.size();
+  }
+}
+
 }  // namespace
 
 AlignedBuffer WriteBuffers::take() {
@@ -63,10 +70,10 @@ SegmentWrite::SegmentWrite(std::shared_ptr<WriteBuffers> buffers, Files files, s
 /// larger folio, which it can only write back as a whole.
 void SegmentWrite::write_cached(const Ptr& self, std::uint64_t position) {
   if (self->batches_.size() > 1) {
-    std::string joined;
-    joined.reserve(total_size(self->batches_));
-    for (const SharedBytes& batch : self->batches_) joined.append(batch.view());
-    self->batches_ = {SharedBytes(std::move(joined))};
+    const std::size_t bytes = total_size(self->batches_);
+    const auto joined = std::make_shared_for_overwrite<char[]>(bytes);
+    copy_joined(self->batches_, joined.get());
+    self->batches_ = {SharedBytes(joined, {joined.get(), bytes})};
   }
   const std::uint64_t piece = self->files_.queue.scheduler().piece_bytes();
   std::string_view rest = self->batches_.front().view();
@@ -85,11 +92,7 @@ void SegmentWrite::write_direct(const Ptr& self, std::uint64_t position) {
   const std::uint64_t first_block = position / kBlock * kBlock;
   self->buffer_ = self->spare_buffers_->take();
   self->buffer_.reserve(static_cast<std::size_t>(position + bytes - first_block));
-  char* to = self->buffer_.data() + (position - first_block);
-  for (const SharedBytes& batch : self->batches_) {
-    std::memcpy(to, batch.data(), batch.size());
-    to += batch.size();
-  }
+  copy_joined(self->batches_, self->buffer_.data() + (position - first_block));
   self->batches_.clear();
 
   const auto part = [&](std::uint64_t begin, std::uint64_t end) {
