@@ -123,8 +123,9 @@ Result<std::unique_ptr<File>> PosixDisk::open(const std::string& path, OpenOptio
     fd = open_retrying(path, flags | sync);
   }
   if (fd < 0) return fail(system_error(errno, "open", path));
-  if (options.no_read_ahead && !direct) (void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
-  return std::make_unique<PosixFile>(fd, direct, path, loop != nullptr ? &queue_for(*loop) : nullptr);
+  auto file = std::make_unique<PosixFile>(fd, direct, path, loop != nullptr ? &queue_for(*loop) : nullptr);
+  if (options.no_read_ahead && !direct) file->turn_off_read_ahead();
+  return file;
 }
 
 /// Tries the deepest directory first: usually its parents exist.

@@ -68,7 +68,14 @@ PosixFile::~PosixFile() {
   if (handle_.in_flight > 0) queue_->drain();
 }
 
+void PosixFile::before_read() {
+  if (read_ahead_to_turn_off_ && read_ahead_to_turn_off_.exchange(false)) {
+    (void)posix_fadvise(handle_.fd, 0, 0, POSIX_FADV_RANDOM);
+  }
+}
+
 Result<std::size_t> PosixFile::read(std::uint64_t position, char* into, std::size_t size) {
+  before_read();
   FileOperation operation{.kind = FileOperation::Kind::kRead, .file = &handle_, .size = size};
   while (true) {
     const ssize_t got = pread(handle_.fd, into + operation.transferred, size - operation.transferred,
@@ -128,6 +135,7 @@ Status PosixFile::prewrite(std::uint64_t size) {
 /// On recent kernels a read with RWF_NOWAIT starts to fetch the pages that it misses, so the cache is asked first.
 std::optional<std::size_t> PosixFile::read_cached(std::uint64_t position, char* into, std::size_t size) {
   if (handle_.direct || size == 0 || !may_be_cached(handle_.fd, position, size)) return std::nullopt;
+  before_read();
   std::size_t read = 0;
   while (read < size) {
     const iovec rest{into + read, size - read};
@@ -182,6 +190,7 @@ void PosixFile::async_write_back(std::uint64_t position, std::uint64_t size, Don
 }
 
 void PosixFile::async_read(std::uint64_t position, char* into, std::size_t size, ReadDone done) {
+  before_read();
   submit({.kind = FileOperation::Kind::kRead,
           .file = &handle_,
           .position = position,

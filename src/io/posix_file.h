@@ -1,6 +1,7 @@
 // An open file of a PosixDisk. See io/file.h for its guarantees.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -34,13 +35,17 @@ class PosixFile final : public File {
   void async_sync(Done done) override;
   /// REQUIRES: the descriptor is that of a directory.
   void async_sync_directory(Done done);
+  /// As OpenOptions::no_read_ahead. The kernel is told at the first read, since many files are only written.
+  void turn_off_read_ahead() { read_ahead_to_turn_off_ = true; }
 
  private:
+  void before_read();
   FileOperation write_operation(std::uint64_t position, std::string_view bytes, Done done);
   void submit(FileOperation operation);
 
   FileHandle handle_;
   FileQueue* const queue_;
+  std::atomic<bool> read_ahead_to_turn_off_{false};
 };
 
 }  // namespace walrus::io

@@ -55,8 +55,7 @@ Result<FileCache::FilePtr> FileCache::open(const std::string& path) {
 }
 
 Result<FileCache::FilePtr> FileCache::open_or_create(const std::string& directory, const std::string& path) {
-  auto there = open(path);
-  if (there || there.error().code != ErrorCode::kNotFound) return there;
+  if (FilePtr file = find(path)) return file;
   WALRUS_TRY(disk_.make_directories(directory));
   needs_sync(directory.substr(0, directory.rfind('/')));
   WALRUS_ASSIGN(FilePtr file, open_new(path, io::OpenOptions::Mode::kCreate));

@@ -28,8 +28,8 @@ class FileCache {
 
   /// The file at `path`, for reading and writing; kNotFound when there is none.
   Result<FilePtr> open(const std::string& path);
-  /// As open(), but creates the file and its directory if needed. needs_sync() is then called for the directory and its
-  /// parent.
+  /// For a file that is probably new: creates it and its directory if needed. Unless the file is open already,
+  /// needs_sync() is called for the directory and its parent.
   Result<FilePtr> open_or_create(const std::string& directory, const std::string& path);
   /// Closes the file once it is not in use any more.
   void forget(const std::string& path);

@@ -163,9 +163,10 @@ void SegmentFile::write_index(std::size_t to, const std::string& footer, io::Don
   if (const auto& volume = context_->options.volume; volume && index_saved_ == 0) {
     if (const auto left = volume->left_after({1, 1}, SpaceUse::kFailover); !left) return done(fail(left.error()));
   }
-  auto file = context_->files.open_or_create(layout::topic_directory(context_->directory, key_.partition), index_path_);
-  if (!file) return done(fail(file.error()));
   const bool anew = index_saved_ == 0;
+  const std::string directory = layout::topic_directory(context_->directory, key_.partition);
+  auto file = anew ? context_->files.open_or_create(directory, index_path_) : context_->files.open(index_path_);
+  if (!file) return done(fail(file.error()));
   if (anew) {
     if (Status cut = (*file)->truncate(0); !cut) return done(std::move(cut));
   }
