@@ -29,6 +29,8 @@ constexpr std::uint64_t kPiecesToSaturate = 9;
 constexpr std::uint64_t kPiecesOfSaturation = 3;
 constexpr Duration kWindowRestartsAfter = std::chrono::milliseconds(200);
 constexpr std::uint64_t kPiecesInALargeWindow = 4;
+/// On a disk that takes less for a piece, larger pieces spare the processor.
+constexpr Duration kShortestPieceTime = std::chrono::microseconds(250);
 constexpr std::uint64_t kMaxPieceFactor = 8;
 
 }  // namespace
@@ -175,7 +177,10 @@ void DiskScheduler::set_alarm(TimePoint now) {
 }
 
 void DiskScheduler::fit_pieces_to_window() {
-  const std::uint64_t factor = window_.bytes() / kPiecesInALargeWindow / options_.piece_bytes;
+  const Duration latency =
+      std::max(window_.unloaded_latency(DiskOperation::kRead), window_.unloaded_latency(DiskOperation::kWrite));
+  const std::uint64_t factor = std::max(window_.bytes() / kPiecesInALargeWindow / options_.piece_bytes,
+                                        static_cast<std::uint64_t>(kShortestPieceTime / latency));
   piece_bytes_ = std::clamp<std::uint64_t>(factor, 1, kMaxPieceFactor) * options_.piece_bytes;
 }
 

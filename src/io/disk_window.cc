@@ -32,6 +32,7 @@ Duration DiskWindow::deadline(DiskOperation operation) const {
 }
 
 void DiskWindow::on_probe(const DiskProbe& probe, bool was_full) {
+  const bool was_alone = bytes_ < 2 * piece_bytes_;
   if (probe.late) {
     // By two fifths at least, so that the queue empties now and then, and the unloaded latency can be seen.
     const auto fitting =
@@ -43,7 +44,9 @@ void DiskWindow::on_probe(const DiskProbe& probe, bool was_full) {
   bytes_ = std::clamp(bytes_, piece_bytes_, kMaxWindowPieces * piece_bytes_);
   if (probe.operation == DiskOperation::kSync || probe.bytes < piece_bytes_) return;
   Duration& unloaded = unloaded_[probe.operation == DiskOperation::kRead ? 0 : 1];
-  unloaded = toward_low_percentile(unloaded, probe.latency);
+  // A piece that may have waited behind others must not raise the estimate: the window would then grow with its own
+  // queue.
+  if (was_alone || probe.latency < unloaded) unloaded = toward_low_percentile(unloaded, probe.latency);
 }
 
 }  // namespace walrus::io

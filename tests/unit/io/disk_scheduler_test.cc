@@ -162,6 +162,18 @@ TEST_F(DiskLoads, TheWindowFollowsADiskThatBecomesFasterAndSlower) {
   EXPECT_FALSE(scheduler_->is_fast(world_.now()));
 }
 
+TEST(DiskWindow, DoesNotTakeItsOwnQueueForTheLatencyOfTheDisk) {
+  constexpr std::uint64_t kPiece = 128 << 10;
+  DiskWindow window(kPiece);
+  const auto probe = [&window](Duration latency) { window.on_probe({DiskOperation::kRead, kPiece, latency}, true); };
+  while (window.bytes() < 2 * kPiece) probe(1ms);
+  for (int i = 0; i < 100; ++i) probe(1400us);
+  EXPECT_EQ(window.unloaded_latency(DiskOperation::kRead), 1ms);
+  window.restart();
+  probe(1400us);
+  EXPECT_GT(window.unloaded_latency(DiskOperation::kRead), 1ms);
+}
+
 TEST_F(DiskLoads, StatedRatesAreKeptAfterWhatTheWritersTake) {
   volume_.set_limits(kNvme);
   scheduler_ = std::make_shared<DiskScheduler>(DiskSchedulerOptions{.bytes_per_second = 20'000'000});
