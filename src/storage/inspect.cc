@@ -118,9 +118,21 @@ class Inspector {
     return {};
   }
 
+  /// A name that is listed and does not exist is a link that leads nowhere. The log behind it may be intact.
+  Status check_link_to_wal(std::uint64_t shard) {
+    const std::string wal = layout::wal_directory(directory_, shard);
+    const std::string parent = layout::shard_directory(directory_, shard);
+    for (const std::string& name : disk_.list(parent).value_or(std::vector<std::string>())) {
+      if (fmt::format("{}/{}", parent, name) != wal || disk_.exists(wal).value_or(true)) continue;
+      return fail(ErrorCode::kNotFound, wal + " is a link to a missing directory: mount the volume of --wal-dir");
+    }
+    return {};
+  }
+
   Status inspect_wal(std::uint64_t shard) {
     LogInspection log{.shard = shard};
     const std::string directory = layout::wal_directory(directory_, shard);
+    WALRUS_TRY(check_link_to_wal(shard));
     for (const std::string& name : disk_.list(directory).value_or(std::vector<std::string>())) {
       if (!layout::parse_slot(name)) continue;
       ++log.files;

@@ -7,7 +7,7 @@ import signal
 import subprocess
 import urllib.request
 
-from node_case import WALRUSD, NodeCase
+from node_case import WALRUS_CLI, WALRUSD, NodeCase
 from nodes import Client, until
 
 EXIT_IDENTITY = 4
@@ -69,6 +69,10 @@ class WalDir(NodeCase):
         for flags in ["--wal-dir", self.wal], [], ["--force-new-cluster"]:
             self.assertIn("Mount the volume of --wal-dir", self.refusal(*flags).stderr)
         self.assertEqual(self.refusal().returncode, EXIT_IDENTITY)
+        for words in ["inspect"], ["export", "--topic", "t"]:
+            done = subprocess.run([WALRUS_CLI, *words, self.folder], capture_output=True, text=True, timeout=60)
+            self.assertIn("mount the volume of --wal-dir", done.stderr)
+            self.assertNotEqual(done.returncode, 0)
         self.assertFalse(self.wal.exists())
         (self.folder / "unmounted").rename(self.wal)
         self.run_and_crash("--wal-dir", self.wal)
