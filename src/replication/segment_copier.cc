@@ -60,10 +60,11 @@ io::Flow<Status> SegmentCopier::copy() {
     const Status verified = co_await verifier.verify();
     if (verified) break;
     // A bad sector in a replica that was here before would fail every later attempt, too.
-    const bool is_unreadable = left_over_ && verified.error().code == ErrorCode::kIo;
-    if (verified.error().code != ErrorCode::kCorrupt && !is_unreadable) co_return verified;
-    log::warn("topic {} segment {}: the replica here differs from the sealed segment: {}",
-              PartitionNames::of(sealed.key.partition), sealed.key.segment, verified.error().message());
+    const Error& error = verified.error();
+    if (left_over_ ? !storage::is_fault_of_file(error) : error.code != ErrorCode::kCorrupt) co_return verified;
+    log::warn("topic {} segment {}: the replica here {}: {}", PartitionNames::of(sealed.key.partition),
+              sealed.key.segment, error.code == ErrorCode::kIo ? "cannot be read" : "differs from the sealed segment",
+              error.message());
     // The replica that was here may have batches that are damaged on all sources.
     if (left_over_) {
       const HolderCheck others{context_.loop, context_.transport, sealed, options_.sources, options_.version, {}};
