@@ -20,8 +20,14 @@ constexpr Duration kMaxScrubRest = std::chrono::milliseconds(100);
 constexpr std::uint64_t kFastBytesPerSecond = 250'000'000;
 /// No volume behind a network transfers a piece this fast.
 constexpr Duration kFastLatency = std::chrono::microseconds(500);
-/// How long a disk counts as fast, or as saturated, after the last sign of it.
-constexpr Duration kFindingLasts = std::chrono::milliseconds(500);
+/// Nor does it complete a write of any size this fast.
+constexpr Duration kFastWalLatency = std::chrono::microseconds(300);
+/// How long a disk counts as fast while it is in use and shows no sign of that, since others may keep it busy.
+constexpr Duration kFastLasts = std::chrono::seconds(5);
+/// The rest of a longer time between two requests is no use of the disk.
+constexpr Duration kMaxGapInUse = std::chrono::milliseconds(100);
+/// How long a disk counts as saturated after the last sign of it.
+constexpr Duration kSaturationLasts = std::chrono::milliseconds(500);
 /// With less in flight to the WAL, as from one producer of a few partitions, runs would leave the disk idle between
 /// their syncs.
 constexpr std::uint64_t kPiecesToSaturate = 9;
@@ -29,8 +35,9 @@ constexpr std::uint64_t kPiecesToSaturate = 9;
 constexpr std::uint64_t kPiecesOfSaturation = 3;
 constexpr Duration kWindowRestartsAfter = std::chrono::milliseconds(200);
 constexpr std::uint64_t kPiecesInALargeWindow = 4;
-/// On a disk that takes less for a piece, larger pieces spare the processor.
-constexpr Duration kShortestPieceTime = std::chrono::microseconds(250);
+/// A fast disk has pieces of this many times the usual size, and a window of two such pieces at least. Smaller ones
+/// would cost the processor more, and save a writer little.
+constexpr std::uint64_t kFastPieceFactor = 4;
 constexpr std::uint64_t kMaxPieceFactor = 8;
 
 }  // namespace
@@ -40,7 +47,7 @@ DiskScheduler::DiskScheduler(DiskSchedulerOptions options)
       piece_bytes_(options.piece_bytes),
       window_(options.piece_bytes),
       stated_(options.bytes_per_second, options.operations_per_second) {
-  if (options.bytes_per_second >= kFastBytesPerSecond) fast_until_ = TimePoint::max();
+  if (options.bytes_per_second >= kFastBytesPerSecond) fast_for_ = kFastLasts;
 }
 
 std::uint64_t DiskScheduler::weight_of(DiskCost cost) const {
@@ -133,7 +140,7 @@ DiskScheduler::ClassQueue* DiskScheduler::next_class(TimePoint now) {
 }
 
 bool DiskScheduler::fits(const Piece& piece) const {
-  const std::uint64_t window = std::max(window_.bytes(), writers_weight() / kWritersPerOther);
+  const std::uint64_t window = std::max(window_bytes(), writers_weight() / kWritersPerOther);
   return scheduled_weight_ == 0 || scheduled_weight_ + weight_of(piece.cost) <= window;
 }
 
@@ -177,11 +184,12 @@ void DiskScheduler::set_alarm(TimePoint now) {
 }
 
 void DiskScheduler::fit_pieces_to_window() {
-  const Duration latency =
-      std::max(window_.unloaded_latency(DiskOperation::kRead), window_.unloaded_latency(DiskOperation::kWrite));
-  const std::uint64_t factor = std::max(window_.bytes() / kPiecesInALargeWindow / options_.piece_bytes,
-                                        static_cast<std::uint64_t>(kShortestPieceTime / latency));
-  piece_bytes_ = std::clamp<std::uint64_t>(factor, 1, kMaxPieceFactor) * options_.piece_bytes;
+  const std::uint64_t factor = window_.bytes() / kPiecesInALargeWindow / options_.piece_bytes;
+  piece_bytes_ = std::clamp(factor, is_fast() ? kFastPieceFactor : 1, kMaxPieceFactor) * options_.piece_bytes;
+}
+
+std::uint64_t DiskScheduler::window_bytes() const {
+  return std::max(window_.bytes(), is_fast() ? 2 * kFastPieceFactor * options_.piece_bytes : 0);
 }
 
 void DiskScheduler::learn(const std::optional<DiskProbe>& probe, TimePoint now) {
@@ -194,11 +202,24 @@ void DiskScheduler::learn(const std::optional<DiskProbe>& probe, TimePoint now) 
   const bool writers_queue = is_saturated(now) ? writers_weight() >= kPiecesOfSaturation * options_.piece_bytes
                                                : wal_bytes_ >= kPiecesToSaturate * options_.piece_bytes;
   throughput_.observe(done, writers_queue, now);
-  if (throughput_.is_saturated()) saturated_until_ = now + kFindingLasts;
+  if (throughput_.is_saturated()) saturated_until_ = now + kSaturationLasts;
   const bool responds_fast = probe && probe->bytes >= options_.piece_bytes && !throughput_.is_saturated() &&
                              std::max(probe->latency, window_.unloaded_latency(probe->operation)) < kFastLatency;
-  const bool seems_fast = responds_fast || throughput_.bytes_per_second() >= kFastBytesPerSecond;
-  if (seems_fast && options_.bytes_per_second == 0) fast_until_ = now + kFindingLasts;
+  judge_speed(responds_fast || throughput_.bytes_per_second() >= kFastBytesPerSecond, now);
+}
+
+/// Needs no lock: an update that is lost between two threads changes the finding by little.
+void DiskScheduler::judge_speed(bool seems_fast, TimePoint now) {
+  if (options_.bytes_per_second != 0) return;  // a stated rate decides
+  constexpr auto kRelaxed = std::memory_order_relaxed;
+  const Duration used = std::clamp(now - used_at_.load(kRelaxed), Duration(0), kMaxGapInUse);
+  used_at_.store(now, kRelaxed);
+  fast_for_.store(seems_fast ? kFastLasts : std::max(fast_for_.load(kRelaxed) - used, Duration(0)), kRelaxed);
+}
+
+/// A disk whose rate is capped lets some writes through at once, however long the others wait.
+void DiskScheduler::on_wal_latency(Duration latency, TimePoint now) {
+  judge_speed(latency < kFastWalLatency && !is_saturated(now), now);
 }
 
 void DiskScheduler::charge(DiskClass disk_class, DiskOperation operation, DiskCost cost) {
@@ -227,11 +248,11 @@ Duration DiskScheduler::deadline(DiskOperation operation) const {
   return window_.deadline(operation);
 }
 
-DiskFigures DiskScheduler::figures(TimePoint now) const {
+DiskFigures DiskScheduler::figures() const {
   const std::lock_guard lock(mutex_);
-  DiskFigures figures{.window_bytes = window_.bytes(),
+  DiskFigures figures{.window_bytes = window_bytes(),
                       .peak_bytes_per_second = throughput_.peak_bytes_per_second(),
-                      .is_fast = is_fast(now)};
+                      .is_fast = is_fast()};
   for (std::size_t i = 0; i < kDiskClasses; ++i) {
     figures.usage[i] = {counters_[i].read_bytes, counters_[i].written_bytes, counters_[i].operations,
                         queues_[i].wait_ns};

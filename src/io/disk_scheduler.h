@@ -69,6 +69,8 @@ class DiskScheduler {
   void charge(DiskClass disk_class, DiskOperation operation, DiskCost cost);
   void on_wal_write(std::uint64_t bytes);
   void on_wal_write_ended(std::uint64_t bytes) { wal_bytes_.fetch_sub(bytes, std::memory_order_relaxed); }
+  /// For each write of the log that has succeeded.
+  void on_wal_latency(Duration latency, TimePoint now);
 
   /// The cost of a piece in bytes of the window. A small request takes a volume as long as a quarter of a piece.
   std::uint64_t weight_of(DiskCost cost) const;
@@ -77,10 +79,10 @@ class DiskScheduler {
   Duration deadline(DiskOperation operation) const;
 
   /// The disk is so fast that reading it again costs less than filling the page cache. False until it has shown that.
-  bool is_fast(TimePoint now) const { return now < fast_until_.load(std::memory_order_relaxed); }
+  bool is_fast() const { return fast_for_.load(std::memory_order_relaxed) > Duration(0); }
   /// The disk's bandwidth is what limits the writers.
   bool is_saturated(TimePoint now) const { return now < saturated_until_.load(std::memory_order_relaxed); }
-  DiskFigures figures(TimePoint now) const;
+  DiskFigures figures() const;
 
  private:
   struct Ticket {
@@ -107,7 +109,9 @@ class DiskScheduler {
   void add_in_flight(Client& client, const Piece& piece);
   void set_alarm(TimePoint now);
   void fit_pieces_to_window();
+  std::uint64_t window_bytes() const;
   void learn(const std::optional<DiskProbe>& probe, TimePoint now);
+  void judge_speed(bool seems_fast, TimePoint now);
   DiskCost total_cost() const;
   std::uint64_t writers_weight() const { return urgent_weight_ + wal_bytes_.load(std::memory_order_relaxed); }
 
@@ -115,7 +119,8 @@ class DiskScheduler {
   std::array<Counters, kDiskClasses> counters_;
   std::atomic<std::uint64_t> wal_bytes_{0};  // in flight
   std::atomic<std::uint64_t> piece_bytes_;
-  std::atomic<TimePoint> fast_until_{};
+  std::atomic<Duration> fast_for_{};  // how much longer the disk may be in use without a sign of speed
+  std::atomic<TimePoint> used_at_{};
   std::atomic<TimePoint> saturated_until_{};
 
   mutable std::mutex mutex_;  // guards the members below

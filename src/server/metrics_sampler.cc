@@ -16,9 +16,9 @@ namespace {
 
 constexpr auto kProbeInterval = std::chrono::seconds(1);
 
-std::vector<stats::NodeMetrics::Disk> disks_of(const node::Node& node, io::TimePoint now) {
-  std::vector<stats::NodeMetrics::Disk> disks{{"data", node.disk_scheduler().figures(now)}};
-  if (const io::DiskScheduler* const wal = node.wal_scheduler()) disks.push_back({"wal", wal->figures(now)});
+std::vector<stats::NodeMetrics::Disk> disks_of(const node::Node& node) {
+  std::vector<stats::NodeMetrics::Disk> disks{{"data", node.disk_scheduler().figures()}};
+  if (const io::DiskScheduler* const wal = node.wal_scheduler()) disks.push_back({"wal", wal->figures()});
   return disks;
 }
 
@@ -107,7 +107,7 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
       .uptime_ms = std::chrono::duration_cast<std::chrono::milliseconds>(loop_.now() - started_).count(),
       .started_ms = started_ms_,
       .disk_size_bytes = space.size_bytes,
-      .disks = disks_of(context_.node, loop_.now()),
+      .disks = disks_of(context_.node),
       .wal_free_bytes = wal_space ? std::optional(wal_space->free_bytes) : std::nullopt,
       .draining = self != nullptr && self->draining,
       .backup = std::move(backup),

@@ -22,6 +22,7 @@ WARM_UP_SECONDS = 8  # in which Java compiles Kafka's code, and walrusd fills it
 FULL_SPEED_SECONDS = 15
 WIDE_SECONDS = 60  # walrusd syncs all of the 1,000 segments once in that time
 PACED_SECONDS = 8
+FORGETTING_SECONDS = 6  # of writes, after which walrusd no longer takes a volume that had no limits for a fast disk
 COLD_RECORDS = 400_000
 PROBE = ["-write=200", "-linger=0"]
 COLUMNS = {"MB/s": "MB/s", "p99": "another writer's p99, ms", "written": "written a byte", "read": "read a byte",
@@ -57,6 +58,7 @@ class Loads:
             yield
             for volume in self.volumes:
                 volume.drop_cache()
+        self.cluster.run([self.bulk, *PROBE], during=lambda: time.sleep(FORGETTING_SECONDS))
 
     def run(self, clients: Sequence[Sequence[str]], work: Callable[[], float | None]) -> Figures:
         """Counts while `work` runs. It returns the load's bytes, or nothing if those are the first client's records."""
@@ -107,7 +109,6 @@ class Loads:
             with self.preparing():
                 if client.stdout.readline() != "ready\n":
                     raise Trouble("the topic was not filled")
-            time.sleep(1)
             meter = Meter(self.volumes)
             client.stdin.write("\n")
             result = json.loads(client.stdout.readline())

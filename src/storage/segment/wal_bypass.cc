@@ -48,7 +48,7 @@ bool WalBypass::saves_bandwidth() const {
   const EngineOptions& options = context_->options;
   const io::TimePoint now = context_->loop.turn_time();
   return options.wal_scheduler == options.scheduler && options.scheduler->is_saturated(now) &&
-         !options.scheduler->is_fast(now);
+         !options.scheduler->is_fast();
 }
 
 bool WalBypass::may_begin_run(const WalEntry& batch) const {

@@ -301,8 +301,7 @@ void WalWriter::on_written(WalGroup& group, Status status) {
   } else if (!options_.sync.always()) {
     syncs_.on_written(group.file);
   }
-  if (options_.wal_write_times != nullptr) options_.wal_write_times->add(loop_.now() - group.issued);
-  window_.on_done(group);
+  window_.on_done(group, loop_.now());
   hang_.on_progress();
   hang_.clear();
   deliver_in_order();

@@ -30,7 +30,10 @@ void WriteWindow::add(const WalGroupPtr& group) {
   if (options_.wal_scheduler) options_.wal_scheduler->on_wal_write(group->header.size());
 }
 
-void WriteWindow::on_done(WalGroup& group) {
+void WriteWindow::on_done(WalGroup& group, io::TimePoint now) {
+  const io::Duration latency = now - group.issued;
+  if (options_.wal_write_times != nullptr) options_.wal_write_times->add(latency);
+  if (options_.wal_scheduler && !group.failure) options_.wal_scheduler->on_wal_latency(latency, now);
   WALRUS_ASSERT(group.state != WalGroup::State::kDone && writes_ > 0);
   group.state = WalGroup::State::kDone;
   group.file.reset();

@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
+#include "io/loop.h"
 #include "storage/options.h"
 #include "storage/wal/wal_group.h"
 
@@ -46,7 +47,7 @@ class WriteWindow {
   /// A group to fill, and then to add().
   WalGroupPtr unused_group();
   void add(const WalGroupPtr& group);
-  void on_done(WalGroup& group);
+  void on_done(WalGroup& group, io::TimePoint now);
 
   /// Takes out the first group, which is done. It counts for oldest_file() until it is given to reuse().
   WalGroupPtr take_front() {

@@ -30,7 +30,7 @@ class CutRequests : public testing::Test {
     return result.value();
   }
   std::uint64_t bytes_read() const {
-    return scheduler_->figures(world_.now()).usage[std::to_underlying(DiskClass::kReads)].read_bytes;
+    return scheduler_->figures().usage[std::to_underlying(DiskClass::kReads)].read_bytes;
   }
 
   SimWorld world_{1};

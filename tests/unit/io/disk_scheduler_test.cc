@@ -40,7 +40,8 @@ class DiskLoads : public testing::Test {
   void write_to_wal(std::size_t bytes, Task done) {
     scheduler_->on_wal_write(bytes);
     file_->async_write(0, std::string_view(memory_).substr(0, bytes),
-                       [this, bytes, done = std::move(done)](const Status&) mutable {
+                       [this, bytes, began = world_.now(), done = std::move(done)](const Status&) mutable {
+                         scheduler_->on_wal_latency(world_.now() - began, world_.now());
                          scheduler_->on_wal_write_ended(bytes);
                          done();
                        });
@@ -59,7 +60,7 @@ class DiskLoads : public testing::Test {
   /// Measures 5 s, after `settle`.
   Outcome measure(Duration settle = 1s) {
     world_.run_for(settle);
-    const DiskFigures before = scheduler_->figures(world_.now());
+    const DiskFigures before = scheduler_->figures();
     const std::uint64_t operations = volume_.counts().operations;
     const auto latencies = std::make_shared<std::vector<Duration>>();
     for (int i = 0; i < 1'000; ++i) {
@@ -69,7 +70,7 @@ class DiskLoads : public testing::Test {
     std::ranges::sort(*latencies);
     Outcome outcome{.p99 = latencies->at(latencies->size() * 99 / 100),
                     .operations_per_second = static_cast<double>(volume_.counts().operations - operations) / 5};
-    const DiskFigures after = scheduler_->figures(world_.now());
+    const DiskFigures after = scheduler_->figures();
     for (std::size_t i = 0; i < kDiskClasses; ++i) {
       outcome.bytes_per_second[i] =
           static_cast<double>(after.usage[i].written_bytes - before.usage[i].written_bytes) / 5;
@@ -93,7 +94,7 @@ TEST_F(DiskLoads, AWriterWaitsForAboutOnePieceWhileEightShardsKeepTheVolumeBusy)
   const Outcome beside = measure();
   EXPECT_LE(beside.p99, alone + kOnePiece);
   EXPECT_GT(beside.of(DiskClass::kRepair), 0.8 * kGp3BytesPerSecond);
-  EXPECT_FALSE(scheduler_->is_fast(world_.now()));
+  EXPECT_FALSE(scheduler_->is_fast());
   EXPECT_FALSE(scheduler_->is_saturated(world_.now()));
 }
 
@@ -150,7 +151,7 @@ TEST_F(DiskLoads, TheWindowFollowsADiskThatBecomesFasterAndSlower) {
   volume_.set_limits(kNvme);
   const Outcome fast = measure();
   EXPECT_GT(fast.of(DiskClass::kRepair), 0.9 * 2e9);
-  EXPECT_TRUE(scheduler_->is_fast(world_.now()));
+  EXPECT_TRUE(scheduler_->is_fast());
 
   volume_.set_limits({.bytes_per_second = 500'000'000, .operations_per_second = 16'000, .latency = 4ms});
   const Outcome distant = measure(5s);
@@ -158,8 +159,21 @@ TEST_F(DiskLoads, TheWindowFollowsADiskThatBecomesFasterAndSlower) {
   EXPECT_LE(distant.p99, 8ms);
 
   volume_.set_limits({});
-  EXPECT_LE(measure().p99, 1ms + kOnePiece);
-  EXPECT_FALSE(scheduler_->is_fast(world_.now()));
+  EXPECT_LE(measure(6s).p99, 1ms + kOnePiece);
+  EXPECT_FALSE(scheduler_->is_fast());
+}
+
+TEST_F(DiskLoads, ALocalDiskIsKnownByItsSmallWritesAndStaysFastThroughPausesAndBusyMoments) {
+  volume_.set_limits(kNvme);
+  measure();
+  EXPECT_TRUE(scheduler_->is_fast());
+  volume_.set_limits({});
+  world_.run_for(1h);
+  flood_wal();
+  world_.run_for(3s);
+  EXPECT_TRUE(scheduler_->is_fast());
+  world_.run_for(3s);
+  EXPECT_FALSE(scheduler_->is_fast());
 }
 
 TEST(DiskWindow, DoesNotTakeItsOwnQueueForTheLatencyOfTheDisk) {
@@ -180,7 +194,7 @@ TEST_F(DiskLoads, StatedRatesAreKeptAfterWhatTheWritersTake) {
   for (int shard = 0; shard < 2; ++shard) keep_writing(add_shard(), DiskClass::kReads);
   const Outcome outcome = measure();
   EXPECT_NEAR(outcome.of(DiskClass::kReads) + outcome.of(DiskClass::kWal), 19e6, 1e6);
-  EXPECT_FALSE(scheduler_->is_fast(world_.now()));
+  EXPECT_FALSE(scheduler_->is_fast());
 
   flood_wal();
   EXPECT_NEAR(measure().of(DiskClass::kReads), 19e6 / 8, 0.5e6);
@@ -215,7 +229,7 @@ TEST_F(DiskLoads, AnUrgentFlushDoesNotWaitForARequestThatHangs) {
   queue.set_urgent_flush_bytes(UINT64_MAX);
   world_.run_for(10ms);
   EXPECT_TRUE(flushed);
-  EXPECT_GE(scheduler_->figures(world_.now()).usage[std::to_underlying(DiskClass::kFlush)].wait_ns, 1'000'000'000U);
+  EXPECT_GE(scheduler_->figures().usage[std::to_underlying(DiskClass::kFlush)].wait_ns, 1'000'000'000U);
 }
 
 }  // namespace

@@ -102,9 +102,9 @@ TEST(WriteWindow, IsWrittenThroughUpToTheFirstGroupThatIsNotDone) {
   const WalGroupPtr first = add_write(window, 1, 1);
   const WalGroupPtr second = add_write(window, 2, 1);
   const WalGroupPtr third = add_write(window, 3, 1);
-  window.on_done(*second);
+  window.on_done(*second, {});
   EXPECT_EQ(window.written_through().group, 0u);
-  window.on_done(*first);
+  window.on_done(*first, {});
   EXPECT_EQ(window.written_through().group, 2u);
   EXPECT_EQ(window.writes(), 1u);
   window.reuse(window.take_front());
