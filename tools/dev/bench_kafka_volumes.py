@@ -84,11 +84,11 @@ class Loads:
         writers = self.cluster.run(*2 * [[self.bulk, "-write=0"]], during=lambda: time.sleep(FULL_SPEED_SECONDS))
         return meter.figures(sum(each["records"] for each in writers) * RECORD_BYTES)
 
-    def wide(self) -> Figures:
+    def wide(self, partitions: int, records_per_second: int) -> Figures:
         with self.preparing():
-            topic = self.cluster.create("wide", 1000)
+            topic = self.cluster.create(f"wide{partitions}", partitions)
             self.cluster.run([topic, "-write=0"], during=lambda: time.sleep(WARM_UP_SECONDS))
-        return self.run([[topic, "-write=10000"]], lambda: time.sleep(WIDE_SECONDS))
+        return self.run([[topic, f"-write={records_per_second}"]], lambda: time.sleep(WIDE_SECONDS))
 
     def lagging(self) -> Figures:
         return self.run([[self.bulk, "-write=20000"], [self.bulk, "-read=0", "-poll-pause=500ms"]], lambda: time.sleep(PACED_SECONDS))
@@ -150,7 +150,9 @@ class Loads:
             rows["cleaning to a quarter, cold"] = self.cleaning()
             if isinstance(last, WalrusNode):
                 rows["uploads, cold"] = self.uploads(last)
-            rows["1,000 partitions at 10 MB/s"] = self.wide()
+            rows["1,000 partitions at 10 MB/s"] = self.wide(1000, 10_000)
+            if isinstance(last, WalrusNode):
+                rows["4,000 partitions with a record each 10 s"] = self.wide(4000, 400)
         elif isinstance(last, WalrusNode):
             rows["repair of an empty node"] = self.repair(last)
         return rows
