@@ -2,31 +2,21 @@
 
 #include <fmt/core.h>
 
-#include <optional>
+#include <cstdint>
 #include <random>
-#include <string_view>
 
-#include "base/checksummed_text.h"
 #include "storage/layout.h"
 
 namespace walrus::server {
 namespace {
 
-constexpr std::string_view kStartIdName = "wal_start";
+using storage::next_start_id_file;
+using storage::read_start_id;
+using storage::start_id_file;
+using storage::write_start_id;
 
 /// Has the format of a node's identity, but another name: neither directory must pass for the other.
 std::string owner_file(const std::string& root) { return root + "/owner"; }
-std::string start_file(const std::string& directory) { return directory + "/wal_start"; }
-/// In the data directory, from before the root gets a new start id until it has it.
-std::string next_start_file(const std::string& node) { return node + "/wal_start_next"; }
-
-std::optional<std::uint64_t> read_start_id(io::Disk& disk, const std::string& path) {
-  return parse_number_file(kStartIdName, disk.read_file(path).value_or(""));
-}
-
-Status write_start_id(io::Disk& disk, const std::string& path, std::uint64_t id) {
-  return disk.replace_file(path, number_file(kStartIdName, id));
-}
 
 std::uint64_t new_start_id() {
   std::random_device random;
@@ -57,23 +47,16 @@ Status WalRoot::set_owner(const Identity& own) {
   return disk_.replace_file(owner_file(path_), format_identity({.node_id = own.node_id, .disk_id = own.disk_id}));
 }
 
-WalRoot::Pairing WalRoot::pairing() const {
-  const auto here = read_start_id(disk_, start_file(path_));
-  const auto of_data = read_start_id(disk_, start_file(node_));
-  if (here && (here == of_data || here == read_start_id(disk_, next_start_file(node_)))) return Pairing::kSameStart;
-  return here && of_data ? Pairing::kOtherStart : Pairing::kUnknown;
-}
-
 Status WalRoot::pair() {
   if (pairing() == Pairing::kSameStart) return {};
-  const auto of_data = read_start_id(disk_, start_file(node_));
+  const auto of_data = read_start_id(disk_, start_id_file(node_));
   const std::uint64_t id = of_data.value_or(new_start_id());
-  WALRUS_TRY(write_start_id(disk_, start_file(path_), id));
-  return of_data ? Status() : write_start_id(disk_, start_file(node_), id);
+  WALRUS_TRY(write_start_id(disk_, start_id_file(path_), id));
+  return of_data ? Status() : write_start_id(disk_, start_id_file(node_), id);
 }
 
 Status WalRoot::unpair(io::Disk& disk, const std::string& node) {
-  for (const std::string& path : {next_start_file(node), start_file(node)}) {
+  for (const std::string& path : {next_start_id_file(node), start_id_file(node)}) {
     WALRUS_ASSIGN(const bool there, disk.exists(path));
     if (!there) continue;
     WALRUS_TRY(disk.remove(path));
@@ -84,14 +67,14 @@ Status WalRoot::unpair(io::Disk& disk, const std::string& node) {
 
 Status WalRoot::renew_pairing() {
   const auto complete = [this]() -> Status {
-    WALRUS_TRY(disk_.rename(next_start_file(node_), start_file(node_)));
+    WALRUS_TRY(disk_.rename(next_start_id_file(node_), start_id_file(node_)));
     return disk_.sync_directory(node_);
   };
-  const auto next = read_start_id(disk_, next_start_file(node_));
-  if (next && next == read_start_id(disk_, start_file(path_))) WALRUS_TRY(complete());  // of a start that was killed
+  const auto next = read_start_id(disk_, next_start_id_file(node_));
+  if (next && next == read_start_id(disk_, start_id_file(path_))) WALRUS_TRY(complete());  // of a start that was killed
   const std::uint64_t id = new_start_id();
-  WALRUS_TRY(write_start_id(disk_, next_start_file(node_), id));
-  WALRUS_TRY(write_start_id(disk_, start_file(path_), id));
+  WALRUS_TRY(write_start_id(disk_, next_start_id_file(node_), id));
+  WALRUS_TRY(write_start_id(disk_, start_id_file(path_), id));
   return complete();
 }
 

@@ -1,24 +1,23 @@
 // `<wal-dir>/node_<id>`: a directory with the shards' write-ahead logs, and the files that say whose they are
 // (docs/internals/format/identity.md).
 //
-// `owner` has the node's disk id. Copies of a data directory share that, so each start also writes a new random number,
-// its start id, both here and into the data directory. Logs with another start id were last used by another copy, or
-// are an older copy themselves. Blocking.
+// `owner` has the node's disk id. Copies of a data directory share that, and are told apart by start ids
+// (storage/wal_start.h). Blocking.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <utility>
 
 #include "base/result.h"
 #include "io/file.h"
 #include "server/identity.h"
+#include "storage/wal_start.h"
 
 namespace walrus::server {
 
 class WalRoot {
  public:
-  enum class Pairing : std::uint8_t { kSameStart, kOtherStart, kUnknown /* a file is missing or damaged */ };
+  using Pairing = storage::WalPairing;
 
   /// `node` is the node's directory. `disk` outlives the object.
   WalRoot(io::Disk& disk, std::string path, std::string node)
@@ -31,7 +30,7 @@ class WalRoot {
   Status check_owner(const Identity& own) const;
   Status set_owner(const Identity& own);
 
-  Pairing pairing() const;
+  Pairing pairing() const { return storage::wal_pairing(disk_, path_, node_); }
   /// Gives this directory the data directory's start id, which other roots may have as well until renew_pairing().
   Status pair();
   /// Gives a new start id to this directory and to the data directory. May be killed at any point.

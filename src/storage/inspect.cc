@@ -16,6 +16,7 @@
 #include "storage/shard_store.h"
 #include "storage/small_files.h"
 #include "storage/wal/wal_reader.h"
+#include "storage/wal_start.h"
 
 namespace walrus::storage {
 namespace {
@@ -118,9 +119,19 @@ class Inspector {
     return {};
   }
 
-  /// A name that is listed and does not exist is a link that leads nowhere. The log behind it may be intact.
+  /// With --wal-dir the log is a link. The log behind it may be intact though not mounted, or look intact though it is
+  /// the wrong one.
   Status check_link_to_wal(std::uint64_t shard) {
     const std::string wal = layout::wal_directory(directory_, shard);
+    if (wal_pairing(disk_, wal + "/..", directory_) == WalPairing::kOtherStart) {
+      return fail(
+          ErrorCode::kIdentityRefused,
+          fmt::format("{} leads to a write-ahead log that was not last used with this data directory: it is "
+                      "another node's, or an older copy. Mount the right volume of --wal-dir. To do without its "
+                      "records, delete the links {}/shard_*/wal",
+                      wal, directory_));
+    }
+    // A name that is listed and does not exist is a link that leads nowhere.
     const std::string parent = layout::shard_directory(directory_, shard);
     for (const std::string& name : disk_.list(parent).value_or(std::vector<std::string>())) {
       if (fmt::format("{}/{}", parent, name) != wal || disk_.exists(wal).value_or(true)) continue;

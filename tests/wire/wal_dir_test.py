@@ -40,6 +40,12 @@ class WalDir(NodeCase):
         self.assertNotEqual(done.returncode, 0)
         return done
 
+    def assert_offline_tools_refuse(self, reason):
+        for words in ["inspect"], ["export", "--topic", "t"]:
+            done = subprocess.run([WALRUS_CLI, *words, self.folder], capture_output=True, text=True, timeout=60)
+            self.assertIn(reason, done.stderr)
+            self.assertEqual((done.returncode, done.stdout), (3, ""))
+
     def test_the_logs_follow_the_flag_with_their_records(self):
         self.run_and_crash()
         self.assertIn("was moved to", self.run_and_crash("--wal-dir", self.wal))
@@ -69,10 +75,7 @@ class WalDir(NodeCase):
         for flags in ["--wal-dir", self.wal], [], ["--force-new-cluster"]:
             self.assertIn("Mount the volume of --wal-dir", self.refusal(*flags).stderr)
         self.assertEqual(self.refusal().returncode, EXIT_IDENTITY)
-        for words in ["inspect"], ["export", "--topic", "t"]:
-            done = subprocess.run([WALRUS_CLI, *words, self.folder], capture_output=True, text=True, timeout=60)
-            self.assertIn("mount the volume of --wal-dir", done.stderr)
-            self.assertNotEqual(done.returncode, 0)
+        self.assert_offline_tools_refuse("mount the volume of --wal-dir")
         self.assertFalse(self.wal.exists())
         (self.folder / "unmounted").rename(self.wal)
         self.run_and_crash("--wal-dir", self.wal)
@@ -88,6 +91,7 @@ class WalDir(NodeCase):
         (self.folder / "unmounted").rename(self.folder / "node_1")
         refused = self.refusal("--wal-dir", self.wal)
         self.assertEqual((refused.returncode, "logs of another data directory" in refused.stderr), (EXIT_IDENTITY, True))
+        self.assert_offline_tools_refuse("was not last used with this data directory")
         shutil.rmtree(self.wal)
         (self.folder / "first").rename(self.wal)
         self.written = written
@@ -143,6 +147,7 @@ class WalDir(NodeCase):
         shutil.rmtree(self.wal)
         (self.folder / "snapshot").rename(self.wal)
         self.assertIn("were not last used together", self.refusal("--wal-dir", self.wal).stderr)
+        self.assert_offline_tools_refuse("was not last used with this data directory")
         self.lose_volume()
         self.assert_tells_of_a_loss()
 
