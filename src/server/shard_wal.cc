@@ -60,6 +60,13 @@ Status copy_directory(io::Disk& disk, const std::string& from, const std::string
   return disk.sync_directory(to);
 }
 
+/// A part of a copy would keep a volume full that was too small for it.
+Status copy_or_leave_nothing(io::Disk& disk, const std::string& from, const std::string& to) {
+  Status copied = copy_directory(disk, from, to);
+  if (!copied) (void)remove_all(to);
+  return copied;
+}
+
 void warn_of_former_log(const std::string& former, const std::string& now) {
   log::warn("the write-ahead log is in {} now; you can delete {}, unless another copy of the data directory uses it",
             now, former);
@@ -113,7 +120,7 @@ Status ShardWal::finish_replacement() {
 Status ShardWal::move_to(const std::string& directory) {
   const std::string former = target();
   const std::string unfinished = directory + ".new";
-  WALRUS_TRY(copy_directory(disk_, path_, unfinished));
+  WALRUS_TRY(copy_or_leave_nothing(disk_, path_, unfinished));
   WALRUS_TRY(disk_.rename(unfinished, directory));
   WALRUS_TRY(link_to(directory));
   if (former.empty()) {
@@ -135,7 +142,7 @@ Status ShardWal::link_to(const std::string& directory) {
 
 Status ShardWal::move_back() {
   const std::string former = target();
-  WALRUS_TRY(copy_directory(disk_, path_, new_));
+  WALRUS_TRY(copy_or_leave_nothing(disk_, path_, new_));
   WALRUS_TRY(replace());
   warn_of_former_log(former, path_);
   return {};
