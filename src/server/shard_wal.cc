@@ -5,10 +5,12 @@
 #include <filesystem>
 #include <string_view>
 #include <system_error>
+#include <vector>
 
 #include "base/limits.h"
 #include "base/log.h"
 #include "storage/layout.h"
+#include "storage/wal_start.h"
 
 namespace walrus::server {
 namespace {
@@ -46,11 +48,18 @@ Status copy_file(io::Disk& disk, const std::string& from, const std::string& to)
   }
 }
 
+/// The owner's file belongs to the place of a log, and is no part of it.
+Result<std::vector<std::string>> list_log(io::Disk& disk, const std::string& directory) {
+  WALRUS_ASSIGN(auto names, disk.list(directory));
+  std::erase(names, storage::kWalOwnerName);
+  return names;
+}
+
 /// Replaces what is at `to`. Durable when it returns.
 Status copy_directory(io::Disk& disk, const std::string& from, const std::string& to) {
   WALRUS_TRY(remove_all(to));
   WALRUS_TRY(disk.make_durable_directories(to));
-  WALRUS_ASSIGN(const auto names, disk.list(from));
+  WALRUS_ASSIGN(const auto names, list_log(disk, from));
   for (const std::string& name : names) {
     const std::string source = fmt::format("{}/{}", from, name);
     const std::string copy = fmt::format("{}/{}", to, name);
@@ -91,8 +100,8 @@ bool ShardWal::is_at(const std::string& directory) const {
 }
 
 Result<bool> ShardWal::equals(const std::string& directory) const {
-  WALRUS_ASSIGN(const auto names, disk_.list(path_));
-  if (disk_.list(directory) != names) return false;
+  WALRUS_ASSIGN(const auto names, list_log(disk_, path_));
+  if (list_log(disk_, directory) != names) return false;
   for (const std::string& name : names) {
     const std::string own = fmt::format("{}/{}", path_, name);
     WALRUS_ASSIGN(const fs::file_type type, type_of(own));

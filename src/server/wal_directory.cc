@@ -76,8 +76,9 @@ Status check_link(io::Disk& disk, const ShardWal& wal, const Config& config, con
                             wal.target(), way_out));
   }
   const WalRoot root = root_of(disk, wal, config);
+  if (root.has_owner()) WALRUS_TRY(root.check_owner(own));
+  WALRUS_TRY(root.check_log_owner(wal.target(), own));
   if (!root.has_owner()) return {};
-  WALRUS_TRY(root.check_owner(own));
   const WalRoot::Pairing pairing = root.pairing();
   if (pairing == WalRoot::Pairing::kUnknown) {
     log::warn("a file `wal_start` is missing or damaged, so it is not known whether {} was last used with {}",
@@ -114,7 +115,7 @@ class Placement {
     WALRUS_ASSIGN(Lock lock, open_root());
     for (std::uint64_t shard = 0; shard < config_.shards; ++shard) shards_.insert(shard);
     for (const std::uint64_t shard : shards_) WALRUS_TRY(place(shard));
-    const Status renewed = root_.renew_pairing();
+    const Status renewed = mark_logs();
     if (!renewed && renewed.error().code != ErrorCode::kDiskFull) return fail(renewed.error());
     if (!renewed) {
       log::warn("{}; until the next start, a copy of the data directory is not told from it",
@@ -189,6 +190,7 @@ class Placement {
               layout::identity(node_)));
     }
     WALRUS_TRY(root_.has_owner() ? root_.check_owner(own_) : root_.set_owner(own_));
+    for (const std::uint64_t shard : logs) WALRUS_TRY(root_.check_log_owner(place_of(shard), own_));
     if (root_.pairing() != WalRoot::Pairing::kSameStart && !is_linked_to_root_ && !logs.empty()) {
       return fail(
           ErrorCode::kIdentityRefused,
@@ -198,6 +200,11 @@ class Placement {
     }
     WALRUS_TRY(root_.pair());
     return lock;
+  }
+
+  Status mark_logs() {
+    for (const std::uint64_t shard : shards_) WALRUS_TRY(root_.set_log_owner(place_of(shard), own_));
+    return root_.renew_pairing();
   }
 
   Status place(std::uint64_t shard) {

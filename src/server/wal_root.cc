@@ -13,10 +13,8 @@ namespace {
 using storage::next_start_id_file;
 using storage::read_start_id;
 using storage::start_id_file;
+using storage::wal_owner_file;
 using storage::write_start_id;
-
-/// Has the format of a node's identity, but another name: neither directory must pass for the other.
-std::string owner_file(const std::string& root) { return root + "/owner"; }
 
 std::uint64_t new_start_id() {
   std::random_device random;
@@ -25,14 +23,14 @@ std::uint64_t new_start_id() {
 
 }  // namespace
 
-bool WalRoot::has_owner() const { return disk_.exists(owner_file(path_)).value_or(true); }
+bool WalRoot::has_owner() const { return disk_.exists(wal_owner_file(path_)).value_or(true); }
 
 Status WalRoot::check_owner(const Identity& own) const {
-  WALRUS_ASSIGN(const std::string text, disk_.read_file(owner_file(path_)));
+  WALRUS_ASSIGN(const std::string text, disk_.read_file(wal_owner_file(path_)));
   const auto owner = parse_identity(text);
   if (!owner) {
     return fail(owner.error().code,
-                fmt::format("{}: {}. If these are the logs of this node, copy {} over it", owner_file(path_),
+                fmt::format("{}: {}. If these are the logs of this node, copy {} over it", wal_owner_file(path_),
                             owner.error().detail, storage::layout::identity(node_)));
   }
   if (owner->disk_id == own.disk_id) return {};
@@ -44,7 +42,17 @@ Status WalRoot::check_owner(const Identity& own) const {
 }
 
 Status WalRoot::set_owner(const Identity& own) {
-  return disk_.replace_file(owner_file(path_), format_identity({.node_id = own.node_id, .disk_id = own.disk_id}));
+  return disk_.replace_file(wal_owner_file(path_), format_identity({.node_id = own.node_id, .disk_id = own.disk_id}));
+}
+
+Status WalRoot::check_log_owner(const std::string& log, const Identity& own) const {
+  const WalRoot of_log(disk_, log, node_);
+  return of_log.has_owner() ? of_log.check_owner(own) : Status();
+}
+
+Status WalRoot::set_log_owner(const std::string& log, const Identity& own) {
+  WalRoot of_log(disk_, log, node_);
+  return of_log.has_owner() ? Status() : of_log.set_owner(own);
 }
 
 Status WalRoot::pair() {

@@ -29,6 +29,9 @@ class WalRoot {
   /// kIdentityRefused if the logs are those of another disk id; kCorrupt if `owner` is damaged.
   Status check_owner(const Identity& own) const;
   Status set_owner(const Identity& own);
+  /// As check_owner() and set_owner(), for one shard's log in this directory. A log without an owner passes.
+  Status check_log_owner(const std::string& log, const Identity& own) const;
+  Status set_log_owner(const std::string& log, const Identity& own);
 
   Pairing pairing() const { return storage::wal_pairing(disk_, path_, node_); }
   /// Gives this directory the data directory's start id, which other roots may have as well until renew_pairing().

@@ -123,13 +123,12 @@ class Inspector {
   /// the wrong one.
   Status check_link_to_wal(std::uint64_t shard) {
     const std::string wal = layout::wal_directory(directory_, shard);
-    if (wal_pairing(disk_, wal + "/..", directory_) == WalPairing::kOtherStart) {
-      return fail(
-          ErrorCode::kIdentityRefused,
-          fmt::format("{} leads to a write-ahead log that was not last used with this data directory: it is "
-                      "another node's, or an older copy. Mount the right volume of --wal-dir. To do without its "
-                      "records, delete the links {}/shard_*/wal",
-                      wal, directory_));
+    if (is_foreign_wal(disk_, wal, directory_)) {
+      return fail(ErrorCode::kIdentityRefused,
+                  fmt::format("{} leads to a write-ahead log that was not last used with this data directory: it is "
+                              "another node's, or of another time. Mount the right volume of --wal-dir, or change the "
+                              "links {}/shard_*/wal to lead to it. To do without its records, delete them",
+                              wal, directory_));
     }
     // A name that is listed and does not exist is a link that leads nowhere.
     const std::string parent = layout::shard_directory(directory_, shard);

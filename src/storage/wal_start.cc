@@ -11,6 +11,7 @@ constexpr std::string_view kStartIdName = "wal_start";
 
 }  // namespace
 
+std::string wal_owner_file(const std::string& directory) { return directory + "/" + std::string(kWalOwnerName); }
 std::string start_id_file(const std::string& directory) { return directory + "/wal_start"; }
 std::string next_start_id_file(const std::string& node) { return node + "/wal_start_next"; }
 
@@ -28,6 +29,13 @@ WalPairing wal_pairing(io::Disk& disk, const std::string& root, const std::strin
   const auto of_data = read_start_id(disk, start_id_file(node));
   if (of_logs == of_data || of_logs == read_start_id(disk, next_start_id_file(node))) return WalPairing::kSameStart;
   return of_data ? WalPairing::kOtherStart : WalPairing::kUnknown;
+}
+
+bool is_foreign_wal(io::Disk& disk, const std::string& wal, const std::string& node) {
+  const std::string root = wal + "/..";  // of where the link leads
+  const auto owner = disk.read_file(wal_owner_file(wal));
+  if (owner && disk.read_file(wal_owner_file(root)) != *owner) return true;
+  return wal_pairing(disk, root, node) == WalPairing::kOtherStart;
 }
 
 }  // namespace walrus::storage

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/result.h"
 #include "io/file.h"
@@ -13,6 +14,11 @@
 namespace walrus::storage {
 
 enum class WalPairing : std::uint8_t { kSameStart, kOtherStart, kUnknown /* a file is missing or damaged */ };
+
+/// In the root of the logs and in each log there: whose they are. Has the format of a node's identity, but another
+/// name, so that neither directory passes for the other.
+inline constexpr std::string_view kWalOwnerName = "owner";
+std::string wal_owner_file(const std::string& directory);
 
 std::string start_id_file(const std::string& directory);
 /// In the node's directory, from before the root gets a new start id until it has it.
@@ -23,5 +29,7 @@ std::optional<std::uint64_t> read_start_id(io::Disk& disk, const std::string& pa
 Status write_start_id(io::Disk& disk, const std::string& path, std::uint64_t id);
 
 WalPairing wal_pairing(io::Disk& disk, const std::string& root, const std::string& node);
+/// For a reader of the node's directory: whether `wal`, one shard's log, is known not to be the one that it last used.
+bool is_foreign_wal(io::Disk& disk, const std::string& wal, const std::string& node);
 
 }  // namespace walrus::storage

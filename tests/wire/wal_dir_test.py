@@ -97,6 +97,31 @@ class WalDir(NodeCase):
         self.written = written
         self.run_and_crash("--wal-dir", self.wal)
 
+    def test_one_log_of_another_data_directory_is_refused(self):
+        self.run_and_crash("--wal-dir", self.folder / "other")
+        shutil.rmtree(self.folder / "node_1")
+        self.written = 0
+        self.run_and_crash("--wal-dir", self.wal)
+        own, aside = self.wal / "node_1/shard_1", self.folder / "aside"
+        own.rename(aside)
+        (self.folder / "other/node_1/shard_1").rename(own)
+        for flags in ["--wal-dir", self.wal], []:
+            self.assertIn("logs of another data directory", self.refusal(*flags).stderr)
+        self.assert_offline_tools_refuse("was not last used with this data directory")
+        shutil.rmtree(own)
+        aside.rename(own)
+        self.run_and_crash("--wal-dir", self.wal)
+
+    def test_export_names_the_segments_that_a_lost_volume_has_cut_short(self):
+        self.run_and_crash("--wal-dir", self.wal, how=signal.SIGTERM)
+        self.crash_after_the_witness_has_records()
+        self.lose_volume()
+        self.assert_tells_of_a_loss()
+        self.one.process.terminate()
+        self.one.process.wait()
+        done = subprocess.run([WALRUS_CLI, "export", self.folder], capture_output=True, text=True, timeout=60)
+        self.assertEqual((done.returncode, "may lack records" in done.stderr), (1, True), done.stderr)
+
     def test_the_two_directories_are_not_mistaken_for_each_other(self):
         self.run_and_crash("--wal-dir", self.wal)
         self.assertIn("its identity file is missing", self.refusal("--wal-dir", self.folder, data_dir=self.wal).stderr)
