@@ -21,6 +21,7 @@
 #include "metadata/service/stored_view.h"
 #include "metadata/state/transactions/transactions.h"
 #include "security/base64.h"
+#include "storage/layout.h"
 #include "storage/offline_reader.h"
 #include "storage/plain_batch.h"
 #include "storage/record_batch.h"
@@ -168,10 +169,14 @@ Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, con
   const auto is_wanted = [&](const metadata::PartitionInfo* partition) {
     return only.empty() || (partition != nullptr && (partition->name == only || partition->topic->name == only));
   };
+  std::vector<std::string> suspects;
   for (const storage::SegmentKey key : keys) {
     const metadata::PartitionPtr partition = view->find_partition(key.partition);
     const bool is_catalog = key.partition == PartitionId();  // of an embedded store
     if (!is_wanted(partition.get()) || is_catalog || view->deleted_partitions().contains(key.partition)) continue;
+    if (const auto why = disk.read_file(storage::layout::segment_suspect(directory, key))) {
+      suspects.push_back(storage::layout::segment_log(directory, key) + " may lack records: " + *why);
+    }
     ExitStatus printed = ExitStatus::kOk;
     const Status read = reader.read(key, [&](const SharedBytes& batch) -> Status {
       WALRUS_ASSIGN(const std::string lines, exported_lines(batch, key, partition.get(), outcomes));
@@ -187,7 +192,8 @@ Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, con
     whole = whole && read;
   }
   for (const std::string& damage : reader.damage()) print_error("damaged, and passed over: " + damage);
-  const std::vector<std::string> gaps = missing.find(is_wanted);
+  std::vector<std::string> gaps = missing.find(is_wanted);
+  gaps.insert(gaps.end(), suspects.begin(), suspects.end());
   for (const std::string& gap : gaps) print_error(gap);
   if (const std::string caveat = missing.caveat(); !caveat.empty()) std::cerr << caveat << "\n";
   if (!gaps.empty() && !options.allow_missing) {
