@@ -48,10 +48,10 @@ Status copy_file(io::Disk& disk, const std::string& from, const std::string& to)
   }
 }
 
-/// The owner's file belongs to the place of a log, and is no part of it.
+/// The start id belongs to the place of a log, and is no part of it.
 Result<std::vector<std::string>> list_log(io::Disk& disk, const std::string& directory) {
   WALRUS_ASSIGN(auto names, disk.list(directory));
-  std::erase(names, storage::kWalOwnerName);
+  std::erase(names, storage::kStartIdName);
   return names;
 }
 

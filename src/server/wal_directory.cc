@@ -62,7 +62,7 @@ WalRoot root_of(io::Disk& disk, const ShardWal& wal, const Config& config) {
 }
 
 /// A link that an operator has made by hand has no owner. Recovery checks its log against the witness all the same.
-Status check_link(io::Disk& disk, const ShardWal& wal, const Config& config, const Identity& own) {
+Status check_link(io::Disk& disk, const ShardWal& wal, std::uint64_t shard, const Config& config, const Identity& own) {
   const std::string way_out = fmt::format(
       "If that is not possible, delete the links {}/shard_*/wal and give an empty --wal-dir; see \"The volume of the "
       "write-ahead log\" in the "
@@ -76,15 +76,14 @@ Status check_link(io::Disk& disk, const ShardWal& wal, const Config& config, con
                             wal.target(), way_out));
   }
   const WalRoot root = root_of(disk, wal, config);
-  if (root.has_owner()) WALRUS_TRY(root.check_owner(own));
-  WALRUS_TRY(root.check_log_owner(wal.target(), own));
-  if (!root.has_owner()) return {};
+  if (!root.has_owner()) return root.check_log(wal.target(), shard);
+  WALRUS_TRY(root.check_owner(own));
   const WalRoot::Pairing pairing = root.pairing();
   if (pairing == WalRoot::Pairing::kUnknown) {
     log::warn("a file `wal_start` is missing or damaged, so it is not known whether {} was last used with {}",
               wal.target(), config.node_directory());
   }
-  if (pairing != WalRoot::Pairing::kOtherStart) return {};
+  if (pairing != WalRoot::Pairing::kOtherStart) return root.check_log(wal.target(), shard);
   return fail(
       ErrorCode::kIdentityRefused,
       fmt::format("{} and {} were not last used together: one is an older copy, or another copy of the data directory "
@@ -115,7 +114,7 @@ class Placement {
     WALRUS_ASSIGN(Lock lock, open_root());
     for (std::uint64_t shard = 0; shard < config_.shards; ++shard) shards_.insert(shard);
     for (const std::uint64_t shard : shards_) WALRUS_TRY(place(shard));
-    const Status renewed = mark_logs();
+    const Status renewed = root_.renew_pairing(shards_);
     if (!renewed && renewed.error().code != ErrorCode::kDiskFull) return fail(renewed.error());
     if (!renewed) {
       log::warn("{}; until the next start, a copy of the data directory is not told from it",
@@ -157,7 +156,7 @@ class Placement {
     is_linked_to_root_ |= is_apart_ && wal.is_at(place_of(shard));
     WALRUS_ASSIGN(const bool is_in_root, has_log_in_root(wal, shard));
     if (is_in_root || wal.target().empty()) return {};
-    WALRUS_TRY(check_link(disk_, wal, config_, own_));
+    WALRUS_TRY(check_link(disk_, wal, shard, config_, own_));
     // The node of the original data directory may be running on these logs.
     const WalRoot source = root_of(disk_, wal, config_);
     if (!source.has_owner() || is_same_directory(source.path(), root_.path()) ||
@@ -190,7 +189,6 @@ class Placement {
               layout::identity(node_)));
     }
     WALRUS_TRY(root_.has_owner() ? root_.check_owner(own_) : root_.set_owner(own_));
-    for (const std::uint64_t shard : logs) WALRUS_TRY(root_.check_log_owner(place_of(shard), own_));
     if (root_.pairing() != WalRoot::Pairing::kSameStart && !is_linked_to_root_ && !logs.empty()) {
       return fail(
           ErrorCode::kIdentityRefused,
@@ -198,13 +196,11 @@ class Placement {
                       "Give an empty --wal-dir, or delete {0} if no copy needs it",
                       root));
     }
+    for (const std::uint64_t shard : logs) {
+      if (shards_.contains(shard)) WALRUS_TRY(root_.check_log(place_of(shard), shard));
+    }
     WALRUS_TRY(root_.pair());
     return lock;
-  }
-
-  Status mark_logs() {
-    for (const std::uint64_t shard : shards_) WALRUS_TRY(root_.set_log_owner(place_of(shard), own_));
-    return root_.renew_pairing();
   }
 
   Status place(std::uint64_t shard) {
@@ -241,7 +237,7 @@ Status check_wal_links(io::Disk& disk, const Config& config) {
     if (wal.target().empty()) continue;
     WALRUS_ASSIGN(const std::string text, disk.read_file(layout::identity(node)));
     WALRUS_ASSIGN(const Identity own, parse_identity(text));
-    WALRUS_TRY(check_link(disk, wal, config, own));
+    WALRUS_TRY(check_link(disk, wal, shard, config, own));
   }
   return {};
 }

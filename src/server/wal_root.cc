@@ -13,8 +13,10 @@ namespace {
 using storage::next_start_id_file;
 using storage::read_start_id;
 using storage::start_id_file;
-using storage::wal_owner_file;
 using storage::write_start_id;
+
+/// Has the format of a node's identity, but another name: neither directory must pass for the other.
+std::string owner_file(const std::string& root) { return root + "/owner"; }
 
 std::uint64_t new_start_id() {
   std::random_device random;
@@ -23,14 +25,14 @@ std::uint64_t new_start_id() {
 
 }  // namespace
 
-bool WalRoot::has_owner() const { return disk_.exists(wal_owner_file(path_)).value_or(true); }
+bool WalRoot::has_owner() const { return disk_.exists(owner_file(path_)).value_or(true); }
 
 Status WalRoot::check_owner(const Identity& own) const {
-  WALRUS_ASSIGN(const std::string text, disk_.read_file(wal_owner_file(path_)));
+  WALRUS_ASSIGN(const std::string text, disk_.read_file(owner_file(path_)));
   const auto owner = parse_identity(text);
   if (!owner) {
     return fail(owner.error().code,
-                fmt::format("{}: {}. If these are the logs of this node, copy {} over it", wal_owner_file(path_),
+                fmt::format("{}: {}. If these are the logs of this node, copy {} over it", owner_file(path_),
                             owner.error().detail, storage::layout::identity(node_)));
   }
   if (owner->disk_id == own.disk_id) return {};
@@ -42,17 +44,7 @@ Status WalRoot::check_owner(const Identity& own) const {
 }
 
 Status WalRoot::set_owner(const Identity& own) {
-  return disk_.replace_file(wal_owner_file(path_), format_identity({.node_id = own.node_id, .disk_id = own.disk_id}));
-}
-
-Status WalRoot::check_log_owner(const std::string& log, const Identity& own) const {
-  const WalRoot of_log(disk_, log, node_);
-  return of_log.has_owner() ? of_log.check_owner(own) : Status();
-}
-
-Status WalRoot::set_log_owner(const std::string& log, const Identity& own) {
-  WalRoot of_log(disk_, log, node_);
-  return of_log.has_owner() ? Status() : of_log.set_owner(own);
+  return disk_.replace_file(owner_file(path_), format_identity({.node_id = own.node_id, .disk_id = own.disk_id}));
 }
 
 Status WalRoot::pair() {
@@ -73,17 +65,30 @@ Status WalRoot::unpair(io::Disk& disk, const std::string& node) {
   return {};
 }
 
-Status WalRoot::renew_pairing() {
-  const auto complete = [this]() -> Status {
-    WALRUS_TRY(disk_.rename(next_start_id_file(node_), start_id_file(node_)));
-    return disk_.sync_directory(node_);
-  };
-  const auto next = read_start_id(disk_, next_start_id_file(node_));
-  if (next && next == read_start_id(disk_, start_id_file(path_))) WALRUS_TRY(complete());  // of a start that was killed
+Status WalRoot::check_log(const std::string& log, std::uint64_t shard) const {
+  if (storage::wal_pairing(disk_, log, node_, shard) != Pairing::kOtherStart) return {};
+  return fail(ErrorCode::kIdentityRefused,
+              fmt::format("{} is not the write-ahead log that shard {} of {} last used: it is that of another shard, "
+                          "node or copy, or an older one. Put the right one there",
+                          log, shard, node_));
+}
+
+Status WalRoot::renew_pairing(const std::set<std::uint64_t>& shards) {
+  // Some logs may have the next id of a start that was killed, so that id must not be replaced.
+  if (const auto next = read_start_id(disk_, next_start_id_file(node_))) WALRUS_TRY(spread_next_id(*next, shards));
   const std::uint64_t id = new_start_id();
   WALRUS_TRY(write_start_id(disk_, next_start_id_file(node_), id));
+  return spread_next_id(id, shards);
+}
+
+Status WalRoot::spread_next_id(std::uint64_t id, const std::set<std::uint64_t>& shards) {
+  for (const std::uint64_t shard : shards) {
+    const std::string log = storage::layout::shard_directory(path_, shard);
+    WALRUS_TRY(write_start_id(disk_, start_id_file(log), storage::start_id_of_shard(id, shard)));
+  }
   WALRUS_TRY(write_start_id(disk_, start_id_file(path_), id));
-  return complete();
+  WALRUS_TRY(disk_.rename(next_start_id_file(node_), start_id_file(node_)));
+  return disk_.sync_directory(node_);
 }
 
 }  // namespace walrus::server

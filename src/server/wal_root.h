@@ -5,6 +5,8 @@
 // (storage/wal_start.h). Blocking.
 #pragma once
 
+#include <cstdint>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -29,19 +31,21 @@ class WalRoot {
   /// kIdentityRefused if the logs are those of another disk id; kCorrupt if `owner` is damaged.
   Status check_owner(const Identity& own) const;
   Status set_owner(const Identity& own);
-  /// As check_owner() and set_owner(), for one shard's log in this directory. A log without an owner passes.
-  Status check_log_owner(const std::string& log, const Identity& own) const;
-  Status set_log_owner(const std::string& log, const Identity& own);
 
   Pairing pairing() const { return storage::wal_pairing(disk_, path_, node_); }
   /// Gives this directory the data directory's start id, which other roots may have as well until renew_pairing().
   Status pair();
-  /// Gives a new start id to this directory and to the data directory. May be killed at any point.
-  Status renew_pairing();
+  /// kIdentityRefused if `log` has another start id than the shard's log was last given.
+  Status check_log(const std::string& log, std::uint64_t shard) const;
+  /// Gives a new start id to this directory, to the logs of `shards` in it and to the data directory. May be killed at
+  /// any point.
+  Status renew_pairing(const std::set<std::uint64_t>& shards);
   /// For a data directory that has its logs itself again: no root is paired with it from now on.
   static Status unpair(io::Disk& disk, const std::string& node);
 
  private:
+  Status spread_next_id(std::uint64_t id, const std::set<std::uint64_t>& shards);
+
   io::Disk& disk_;
   const std::string path_;
   const std::string node_;

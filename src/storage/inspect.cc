@@ -123,7 +123,7 @@ class Inspector {
   /// the wrong one.
   Status check_link_to_wal(std::uint64_t shard) {
     const std::string wal = layout::wal_directory(directory_, shard);
-    if (is_foreign_wal(disk_, wal, directory_)) {
+    if (wal_pairing(disk_, wal, directory_, shard) == WalPairing::kOtherStart) {
       return fail(ErrorCode::kIdentityRefused,
                   fmt::format("{} leads to a write-ahead log that was not last used with this data directory: it is "
                               "another node's, or of another time. Mount the right volume of --wal-dir, or change the "

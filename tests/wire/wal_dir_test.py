@@ -97,18 +97,21 @@ class WalDir(NodeCase):
         self.written = written
         self.run_and_crash("--wal-dir", self.wal)
 
-    def test_one_log_of_another_data_directory_is_refused(self):
+    def test_one_log_of_another_node_shard_or_start_is_refused(self):
         self.run_and_crash("--wal-dir", self.folder / "other")
         shutil.rmtree(self.folder / "node_1")
         self.written = 0
-        self.run_and_crash("--wal-dir", self.wal)
         own, aside = self.wal / "node_1/shard_1", self.folder / "aside"
+        self.run_and_crash("--wal-dir", self.wal)
+        shutil.copytree(own, self.folder / "older")
+        self.run_and_crash("--wal-dir", self.wal)
         own.rename(aside)
-        (self.folder / "other/node_1/shard_1").rename(own)
-        for flags in ["--wal-dir", self.wal], []:
-            self.assertIn("logs of another data directory", self.refusal(*flags).stderr)
-        self.assert_offline_tools_refuse("was not last used with this data directory")
-        shutil.rmtree(own)
+        for wrong in self.folder / "other/node_1/shard_1", self.wal / "node_1/shard_0", self.folder / "older":
+            shutil.copytree(wrong, own)
+            for flags in ["--wal-dir", self.wal], []:
+                self.assertIn("is not the write-ahead log that shard 1", self.refusal(*flags).stderr)
+            self.assert_offline_tools_refuse("was not last used with this data directory")
+            shutil.rmtree(own)
         aside.rename(own)
         self.run_and_crash("--wal-dir", self.wal)
 
