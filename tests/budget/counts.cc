@@ -2,7 +2,6 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <fstream>
@@ -24,10 +23,6 @@ constexpr auto kValgrindTimeout = std::chrono::minutes(5);
 constexpr std::uint64_t kTurns = 64;
 /// A workload with one request per turn needs more turns, so that its cost stands out from that of the timers.
 constexpr std::uint64_t kLoneTurns = 1000;
-
-/// With many topics, the syncs of segment files complete in the background. By chance that takes few wake-ups of the
-/// loop or a thousand, so the least of several runs counts.
-constexpr int kSystemCallRuns = 3;
 
 std::string own_path() { return std::filesystem::read_symlink("/proc/self/exe").string(); }
 
@@ -106,10 +101,7 @@ bool have_valgrind() { return std::filesystem::exists(kValgrind); }
 
 Costs count(const Workload& workload, const CountOptions& options) {
   Costs costs = count_natively(workload);
-  for (int run = 0; workload.system_calls && run < (workload.topics > 1 ? kSystemCallRuns : 1); ++run) {
-    const double calls = count_system_calls(workload, options);
-    costs.system_calls = std::min(calls, costs.system_calls.value_or(calls));
-  }
+  if (workload.system_calls) costs.system_calls = count_system_calls(workload, options);
   if (options.instructions) costs.instructions = count_instructions(workload, options);
   return costs;
 }

@@ -11,7 +11,6 @@
 #include "broker/batch_writer.h"
 #include "consumer_groups/coordinator.h"
 #include "io/asio_loop.h"
-#include "io/posix_disk.h"
 #include "kafka/api.h"
 #include "kafka/connection.h"
 #include "kafka/partition_states.h"
@@ -19,6 +18,7 @@
 #include "net/client/session_group.h"
 #include "producers/kafka_producer_ids.h"
 #include "storage/shard_store.h"
+#include "tests/budget/lockstep_disk.h"
 #include "tests/budget/memory_disk.h"
 #include "text/connection.h"
 #include "text/router.h"
@@ -36,22 +36,22 @@ constexpr std::uint64_t kWalFileBytes = 8 * limits::kMiB;
 constexpr io::Duration kNever = std::chrono::hours(24);
 }  // namespace
 
-/// Counts what other shards post. Its clock can stand still, so that a count is the same on a slow machine: otherwise
+/// Counts what other shards post. Its clock stands still, so that a count is the same on a slow machine: otherwise
 /// it would include the periodic work that happens to fall into a counted turn. The real clock is still read, and
 /// timers are still set, since a request pays for that.
 class LoneNode::ShardLoop final : public io::Loop {
  public:
-  ShardLoop(LoneNode& node, bool stands_still) : node_(node), stands_still_(stands_still) {}
+  explicit ShardLoop(LoneNode& node) : node_(node) {}
 
-  io::TimePoint now() const override { return shown(real.now(), started_); }
-  io::TimePoint turn_time() const override { return shown(real.turn_time(), started_); }
-  std::int64_t wall_ms() const override { return shown(real.wall_ms(), started_wall_ms_); }
+  io::TimePoint now() const override { return after_reading(real.now(), started_); }
+  io::TimePoint turn_time() const override { return after_reading(real.turn_time(), started_); }
+  std::int64_t wall_ms() const override { return after_reading(real.wall_ms(), started_wall_ms_); }
   void post(io::Task task) override {
     if (node_.running_ != this) ++node_.messages_;
     real.post(std::move(task));
   }
   io::Timer after(io::Duration delay, io::Task task) override {
-    if (stands_still_ && delay > io::Duration(0) && delay < kNever) delay += kNever;
+    if (delay > io::Duration(0) && delay < kNever) delay += kNever;
     return real.after(delay, std::move(task));
   }
   std::uint64_t random() override { return real.random(); }
@@ -61,12 +61,11 @@ class LoneNode::ShardLoop final : public io::Loop {
 
  private:
   template <class Time>
-  Time shown(Time real_time, Time start) const {
-    return stands_still_ ? start : real_time;
+  static Time after_reading(Time /*real_time*/, Time shown) {
+    return shown;
   }
 
   LoneNode& node_;
-  const bool stands_still_;
   const io::TimePoint started_ = node_.loops_.empty() ? real.now() : node_.loops_.front()->now();
   const std::int64_t started_wall_ms_ = node_.loops_.empty() ? real.wall_ms() : node_.loops_.front()->wall_ms();
 };
@@ -74,16 +73,14 @@ class LoneNode::ShardLoop final : public io::Loop {
 struct LoneNode::Shard {
   Shard(LoneNode& node, std::uint32_t number, const std::filesystem::path& directory)
       : loop(*node.loops_[number]), metadata(node.cluster_, loop), transport(node.network_, kSelf, loop) {
-    if (!directory.empty()) disk = std::make_unique<io::PosixDisk>();
+    if (!directory.empty()) disk = std::make_unique<LockstepDisk>(loop.real);
     storage::ShardStoreOptions options{.directory = (directory / "node_1").string(), .shard = number, .engine = {}};
     options.engine.wal_file_bytes = kWalFileBytes;
     // On a slow machine, the flush of what readers read would be counted as their cost.
     options.engine.wal_quiet_delay = std::chrono::hours(1);
     options.engine.wal_write_times = &wal_write_times;
     WALRUS_ASSERT(disk->make_directories(options.directory).has_value(), "the disk takes a directory");
-    // A real disk completes its requests on the real loop.
-    io::Loop& store_loop = directory.empty() ? static_cast<io::Loop&>(loop) : loop.real;
-    auto opened = storage::open_shard_store(*disk, store_loop, options);
+    auto opened = storage::open_shard_store(*disk, loop, options);
     WALRUS_ASSERT(opened.has_value(), "the disk takes a shard");
     store = std::move(*opened);
     broker.emplace(loop, *store, metadata, transport, node.directory_,
@@ -159,7 +156,7 @@ LoneNode::LoneNode(std::size_t shards, std::size_t topics, std::uint32_t partiti
   }
   directory_.shards.resize(shards);
   for (std::uint32_t number = 0; number < shards; ++number) {
-    loops_.push_back(std::make_unique<ShardLoop>(*this, directory.empty()));
+    loops_.push_back(std::make_unique<ShardLoop>(*this));
     Shard& shard = *shards_.emplace_back(std::make_unique<Shard>(*this, number, directory));
     directory_.shards[number] = {.loop = &shard.loop, .service = &*shard.broker};
   }

@@ -21,8 +21,7 @@ enum class Protocol : std::uint8_t { kText, kKafka };
 
 class LoneNode {
  public:
-  /// Topics are "t0", "t1", …, and exist already. An empty directory means a disk in memory, and a clock that
-  /// stands still.
+  /// Topics are "t0", "t1", …, and exist already. An empty directory means a disk in memory.
   LoneNode(std::size_t shards, std::size_t topics, std::uint32_t partitions, const std::filesystem::path& directory);
   ~LoneNode();
   LoneNode(const LoneNode&) = delete;

@@ -6,6 +6,7 @@
 #include "tests/budget/counting.h"
 #include "tests/budget/exchanges.h"
 #include "tests/budget/lockstep_clients.h"
+#include "tests/budget/lockstep_disk.h"
 
 namespace walrus::budget {
 
@@ -92,7 +93,12 @@ const Workload* find_workload(const std::string& name) {
 Counted serve(const Workload& workload, std::uint64_t turns, const std::filesystem::path& directory) {
   LoneNode node(workload.shards, workload.topics, workload.partitions, directory);
   if (workload.verb >= Verb::kMetadata) return serve_consumer(node, workload, turns);
-  const auto uncounted = [&node] { node.serve(); };
+  const OpenRings rings;
+  const std::function<void()> serve_once = [&node] { node.serve(); };
+  const auto uncounted = [&] {
+    rings.await_operations();
+    serve_once();
+  };
   const bool of_kafka = workload.verb >= Verb::kProduce;
   const Protocol protocol = of_kafka ? Protocol::kKafka : Protocol::kText;
   const Verb write = of_kafka ? Verb::kProduce : Verb::kPut;
@@ -105,7 +111,10 @@ Counted serve(const Workload& workload, std::uint64_t turns, const std::filesyst
   run(writers, (reads ? 2 : 1) * turns, uncounted);
   if (reads) run(readers, turns, uncounted);
   const std::uint64_t messages_before = node.messages();
-  Counted result{.requests = run(reads ? readers : writers, turns, [&] { counted(uncounted); })};
+  Counted result{.requests = run(reads ? readers : writers, turns, [&] {
+                   rings.await_operations();
+                   counted(serve_once);
+                 })};
   result.allocations = allocations();
   result.messages = node.messages() - messages_before;
   return result;
