@@ -51,14 +51,14 @@ class Loads:
         self.bulk, self.probe = self.cluster.create("bulk", 12), [self.cluster.create("probe", 1), *PROBE]
 
     @contextlib.contextmanager
-    def preparing(self) -> Iterator[None]:
+    def preparing(self, running: Cluster | None = None) -> Iterator[None]:
         with contextlib.ExitStack() as stack:
             for volume in self.volumes:
                 stack.enter_context(volume.unlimited())
             yield
             for volume in self.volumes:
                 volume.drop_cache()
-        self.cluster.run([self.bulk, *PROBE], during=lambda: time.sleep(FORGETTING_SECONDS))
+        (running or self.cluster).run([self.bulk, *PROBE], during=lambda: time.sleep(FORGETTING_SECONDS))
 
     def run(self, clients: Sequence[Sequence[str]], work: Callable[[], float | None]) -> Figures:
         """Counts while `work` runs. It returns the load's bytes, or nothing if those are the first client's records."""
@@ -129,8 +129,9 @@ class Loads:
         """Counts the volume of a node that comes back empty."""
         node.end_process(hard=True)
         shutil.rmtree(pathlib.Path(node.folder, "data"))
-        with self.preparing():
-            Cluster(self.cluster.command[0], self.nodes[:-1]).run([self.bulk, "-write=100"])  # seals the node's open segments
+        others = Cluster(self.cluster.command[0], self.nodes[:-1])
+        with self.preparing(others):
+            others.run([self.bulk, "-write=100"])  # seals the node's open segments
         node.start()
         self.volumes = self.volumes[-1:]
 
