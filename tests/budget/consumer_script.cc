@@ -10,7 +10,6 @@
 #include "kafka_protocol/metadata.h"
 #include "kafka_protocol/offsets.h"
 #include "tests/budget/exchanges.h"
-#include "tests/golden/kafka_messages.h"
 
 namespace walrus::budget {
 namespace {
@@ -21,25 +20,6 @@ constexpr std::string_view kTopic = "t0";
 constexpr std::string_view kGroup = "billing";
 constexpr std::string_view kWorker = "worker";
 constexpr std::uint8_t kAccept = 1;
-
-struct Api {
-  std::int16_t key;
-  std::int16_t version;
-  bool flexible = true;
-};
-
-/// `take` gets the response, and ends the program unless it is the expected one.
-template <class Response>
-Exchange call(Api api, const auto& request, auto take) {
-  const std::size_t tagged_bytes = api.flexible ? 1 : 0;  // the empty tagged fields of a header
-  const std::string body = std::string(tagged_bytes, '\0') + kafka::write_message(request, api.version, api.flexible);
-  return {.request = kafka_frame(api.key, api.version, body), .count = [=](std::string_view bytes) -> std::uint64_t {
-            Response response;
-            kafka::Reader(bytes.substr(4 + tagged_bytes), api.version, api.flexible).message(response);
-            take(response);
-            return 1;
-          }};
-}
 
 }  // namespace
 
@@ -55,7 +35,7 @@ Exchange ConsumerScript::next() {
 
 Exchange ConsumerScript::metadata() {
   const kafka::MetadataRequest request{.topics = std::vector{kafka::MetadataRequest::Topic{.name = kTopic}}};
-  return call<kafka::MetadataResponse>({.key = 3, .version = 12}, request, [this](const auto& response) {
+  return kafka_call<kafka::MetadataResponse>({.key = 3, .version = 12}, request, [this](const auto& response) {
     WALRUS_ASSERT(std::ssize(response.topics.at(0).partitions) == partitions_);
     topic_id_ = response.topics[0].id;
   });
@@ -64,17 +44,17 @@ Exchange ConsumerScript::metadata() {
 Exchange ConsumerScript::join() {
   const kafka::JoinGroupRequest request{
       .group = kGroup, .session_timeout_ms = 300'000, .protocol_type = "consumer", .protocols = {{.name = "range"}}};
-  return call<kafka::JoinGroupResponse>({.key = 11, .version = 3, .flexible = false}, request,
-                                        [this](const auto& response) {
-                                          WALRUS_ASSERT(response.error == KafkaError::kNone);
-                                          member_ = response.member;
-                                          generation_ = response.generation;
-                                        });
+  return kafka_call<kafka::JoinGroupResponse>({.key = 11, .version = 3, .flexible = false}, request,
+                                              [this](const auto& response) {
+                                                WALRUS_ASSERT(response.error == KafkaError::kNone);
+                                                member_ = response.member;
+                                                generation_ = response.generation;
+                                              });
 }
 
 Exchange ConsumerScript::sync() const {
   const kafka::SyncGroupRequest request{.group = kGroup, .generation = generation_, .member = member_};
-  return call<kafka::SyncGroupResponse>({.key = 14, .version = 4}, request, [](const auto& response) {
+  return kafka_call<kafka::SyncGroupResponse>({.key = 14, .version = 4}, request, [](const auto& response) {
     WALRUS_ASSERT(response.error == KafkaError::kNone);
   });
 }
@@ -84,7 +64,7 @@ Exchange ConsumerScript::list_offsets() const {
   for (std::int32_t index = 0; index < partitions_; ++index) {
     request.topics[0].partitions.push_back({.index = index, .timestamp = kafka::ListOffsetsRequest::kLatest});
   }
-  return call<kafka::ListOffsetsResponse>({.key = 2, .version = 7}, request, [](const auto& response) {
+  return kafka_call<kafka::ListOffsetsResponse>({.key = 2, .version = 7}, request, [](const auto& response) {
     for (const auto& partition : response.topics.at(0).partitions) WALRUS_ASSERT(partition.offset > 0);
   });
 }
@@ -95,21 +75,21 @@ Exchange ConsumerScript::commit() const {
   for (std::int32_t index = 0; index < partitions_; ++index) {
     request.topics[0].partitions.push_back({.index = index, .offset = sent_});
   }
-  return call<kafka::OffsetCommitResponse>({.key = 8, .version = 8}, request, [](const auto& response) {
+  return kafka_call<kafka::OffsetCommitResponse>({.key = 8, .version = 8}, request, [](const auto& response) {
     for (const auto& partition : response.topics.at(0).partitions) WALRUS_ASSERT(partition.error == KafkaError::kNone);
   });
 }
 
 Exchange ConsumerScript::heartbeat() const {
   const kafka::HeartbeatRequest request{.group = kGroup, .generation = generation_, .member = member_};
-  return call<kafka::HeartbeatResponse>({.key = 12, .version = 4}, request, [](const auto& response) {
+  return kafka_call<kafka::HeartbeatResponse>({.key = 12, .version = 4}, request, [](const auto& response) {
     WALRUS_ASSERT(response.error == KafkaError::kNone);
   });
 }
 
 Exchange ConsumerScript::join_share_group() const {
   const kafka::ShareGroupHeartbeatRequest request{{.group = kGroup, .member = kWorker, .topics = std::vector{kTopic}}};
-  return call<kafka::GroupHeartbeatResponse>({.key = 76, .version = 1}, request, [](const auto& response) {
+  return kafka_call<kafka::GroupHeartbeatResponse>({.key = 76, .version = 1}, request, [](const auto& response) {
     WALRUS_ASSERT(response.error == KafkaError::kNone);
   });
 }
@@ -126,7 +106,7 @@ Exchange ConsumerScript::share_fetch() {
       .min_bytes = 1,
       .max_bytes = 1 << 20,
       .max_records = 500};
-  return call<kafka::ShareFetchResponse>({.key = 78, .version = 1}, request, [this, opens](const auto& response) {
+  return kafka_call<kafka::ShareFetchResponse>({.key = 78, .version = 1}, request, [this, opens](const auto& response) {
     WALRUS_ASSERT(response.error == KafkaError::kNone);
     if (opens) return;  // a new group begins at the end
     for (const auto& partition : response.topics.at(0).partitions) {

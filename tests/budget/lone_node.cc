@@ -3,6 +3,7 @@
 #include <boost/asio/connect.hpp>
 
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -71,8 +72,8 @@ class LoneNode::ShardLoop final : public io::Loop {
 };
 
 struct LoneNode::Shard {
-  Shard(LoneNode& node, std::uint32_t number, const std::filesystem::path& directory)
-      : loop(*node.loops_[number]), metadata(node.cluster_, loop), transport(node.network_, kSelf, loop) {
+  Shard(LoneNode& node, NodeId id, std::uint32_t number, const std::filesystem::path& directory)
+      : loop(*node.loops_.back()), metadata(node.cluster_, loop), transport(node.network_, id, loop) {
     if (!directory.empty()) disk = std::make_unique<LockstepDisk>(loop.real);
     storage::ShardStoreOptions options{.directory = (directory / "node_1").string(), .shard = number, .engine = {}};
     options.engine.wal_file_bytes = kWalFileBytes;
@@ -83,8 +84,10 @@ struct LoneNode::Shard {
     auto opened = storage::open_shard_store(*disk, loop, options);
     WALRUS_ASSERT(opened.has_value(), "the disk takes a shard");
     store = std::move(*opened);
-    broker.emplace(loop, *store, metadata, transport, node.directory_,
-                   leader::LeaderOptions{.self = kSelf, .shard = number});
+    broker::ShardDirectory& shards = node.directories_[id.value() - 1];
+    broker.emplace(loop, *store, metadata, transport, shards, leader::LeaderOptions{.self = id, .shard = number});
+    shards.shards.at(number) = {.loop = &loop, .service = &*broker};
+    transport.set_handler(std::bind_front(&broker::Broker::handle, &*broker));
   }
 
   ShardLoop& loop;
@@ -130,8 +133,9 @@ struct LoneNode::FrontEnds {
 };
 
 LoneNode::LoneNode(std::size_t shards, std::size_t topics, std::uint32_t partitions,
-                   const std::filesystem::path& directory) {
-  cluster_.add_node(kSelf);
+                   const std::filesystem::path& directory, std::size_t nodes)
+    : directories_(nodes) {
+  for (std::size_t id = 1; id <= nodes; ++id) cluster_.add_node(NodeId(id));
   if (partitions > 1) {
     cluster_.raise_level();
     metadata::Command command;
@@ -144,7 +148,7 @@ LoneNode::LoneNode(std::size_t shards, std::size_t topics, std::uint32_t partiti
   for (std::size_t i = 0; i < topics; ++i) {
     metadata::Command command;
     command.mutable_create_topic()->set_name("t" + std::to_string(i));
-    command.mutable_create_topic()->set_replicas(1);
+    command.mutable_create_topic()->set_replicas(static_cast<std::uint32_t>(nodes));
     const metadata::Applied created = cluster_.apply(command);
     WALRUS_ASSERT(created.status.has_value());
     if (partitions == 1) continue;
@@ -154,13 +158,14 @@ LoneNode::LoneNode(std::size_t shards, std::size_t topics, std::uint32_t partiti
     more.set_count(partitions);
     WALRUS_ASSERT(cluster_.apply(command).status.has_value());
   }
-  directory_.shards.resize(shards);
-  for (std::uint32_t number = 0; number < shards; ++number) {
-    loops_.push_back(std::make_unique<ShardLoop>(*this));
-    Shard& shard = *shards_.emplace_back(std::make_unique<Shard>(*this, number, directory));
-    directory_.shards[number] = {.loop = &shard.loop, .service = &*shard.broker};
+  for (std::size_t id = 1; id <= nodes; ++id) {
+    directories_[id - 1].shards.resize(shards);
+    for (std::uint32_t number = 0; number < shards; ++number) {
+      loops_.push_back(std::make_unique<ShardLoop>(*this));
+      shards_.push_back(std::make_unique<Shard>(*this, NodeId(id), number, directory));
+    }
   }
-  front_ends_ = std::make_unique<FrontEnds>(*shards_.front(), directory_);
+  front_ends_ = std::make_unique<FrontEnds>(*shards_.front(), directories_.front());
   for (const auto& shard : shards_) shard->broker->start();
 }
 
@@ -177,9 +182,23 @@ int LoneNode::connect(Protocol protocol) {
   return client.release();
 }
 
+std::vector<std::int32_t> LoneNode::partitions_led(const std::string& topic) {
+  std::vector<std::int32_t> indexes;
+  const metadata::ViewPtr view = cluster_.view();
+  for (const metadata::PartitionInfo* partition : view->all_partitions()) {
+    if (partition->topic->name != topic || partition->last().leader != kSelf) continue;
+    indexes.push_back(static_cast<std::int32_t>(partition->index));
+  }
+  return indexes;
+}
+
 void LoneNode::serve() {
   running_ = loops_.front().get();
   if (loops_.size() == 1) loops_.front()->real.context().run_one();
+  settle();
+}
+
+void LoneNode::settle() {
   for (std::uint64_t before = messages_ + 1; before != messages_;) {
     before = messages_;
     for (const auto& loop : loops_) {

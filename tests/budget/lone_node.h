@@ -1,6 +1,7 @@
 // A standalone node as walrusd composes it, on the calling thread alone: client sessions over real sockets, both front
 // ends, and for each shard a loop, a broker and a store. Only the metadata is a fake, so that no timer of Raft runs.
-// All connections belong to the first shard. Nothing happens outside of serve().
+// Further nodes of one shard can be its followers; messages reach them without a socket. All connections belong to the
+// first shard. Nothing happens outside of serve().
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -9,6 +10,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "broker/broker.h"
@@ -22,7 +24,8 @@ enum class Protocol : std::uint8_t { kText, kKafka };
 class LoneNode {
  public:
   /// Topics are "t0", "t1", …, and exist already. An empty directory means a disk in memory.
-  LoneNode(std::size_t shards, std::size_t topics, std::uint32_t partitions, const std::filesystem::path& directory);
+  LoneNode(std::size_t shards, std::size_t topics, std::uint32_t partitions, const std::filesystem::path& directory,
+           std::size_t nodes);
   ~LoneNode();
   LoneNode(const LoneNode&) = delete;
   LoneNode& operator=(const LoneNode&) = delete;
@@ -32,6 +35,11 @@ class LoneNode {
 
   /// Does all there is to do. A single shard first waits until there is something.
   void serve();
+  /// The same without the wait.
+  void settle();
+
+  /// The indexes of the topic's partitions that this node leads.
+  std::vector<std::int32_t> partitions_led(const std::string& topic);
 
   /// Tasks that a shard has posted to another one.
   std::uint64_t messages() const { return messages_; }
@@ -46,7 +54,7 @@ class LoneNode {
   std::vector<std::unique_ptr<ShardLoop>> loops_;
   const ShardLoop* running_ = nullptr;
   std::uint64_t messages_ = 0;
-  broker::ShardDirectory directory_;
+  std::vector<broker::ShardDirectory> directories_;  // by node
   std::vector<std::unique_ptr<Shard>> shards_;
   std::unique_ptr<FrontEnds> front_ends_;
 };

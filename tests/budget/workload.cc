@@ -7,6 +7,7 @@
 #include "tests/budget/exchanges.h"
 #include "tests/budget/lockstep_clients.h"
 #include "tests/budget/lockstep_disk.h"
+#include "tests/budget/session_script.h"
 
 namespace walrus::budget {
 
@@ -41,6 +42,40 @@ Workload wide(const std::string& name, Verb verb, std::size_t shards) {
 /// One consumer of a topic with 12 partitions.
 Workload of_consumer(const std::string& name, Verb verb) {
   return {.name = name, .partitions = 12, .verb = verb, .system_calls = false};
+}
+
+Workload stream(const std::string& name, std::uint32_t partitions, std::size_t nodes, std::size_t batches) {
+  return {.name = name,
+          .partitions = partitions,
+          .nodes = nodes,
+          .batches = batches,
+          .verb = Verb::kStream,
+          .system_calls = false};
+}
+
+/// In a turn the consumer's Fetch waits, a Produce comes, and the consumer fetches until it has all batches.
+Counted serve_stream(LoneNode& node, const Workload& workload, std::uint64_t turns) {
+  const std::function<void()> uncounted = [&node] { node.settle(); };
+  const std::vector<std::int32_t> partitions = node.partitions_led("t0");
+  SessionScript script(partitions, workload.batches);
+  LockstepClients consumer(node, Protocol::kKafka, 1, 1, {script.fetch()});
+  run(consumer, 1, uncounted);
+  LockstepClients producer(node, Protocol::kKafka, 1, 1, {Exchange{}});
+  const auto turn = [&](const std::function<void()>& settle) {
+    consumer.set_exchanges({script.fetch()});
+    consumer.send();
+    settle();
+    producer.set_exchanges({script.produce()});
+    run(producer, 1, settle);
+    while (!consumer.receive()) settle();
+    while (!script.has_caught_up()) {
+      consumer.set_exchanges({script.fetch()});
+      run(consumer, 1, settle);
+    }
+  };
+  for (std::uint64_t i = 0; i < turns; ++i) turn(uncounted);
+  for (std::uint64_t i = 0; i < turns; ++i) turn([&] { counted(uncounted); });
+  return {.requests = turns * workload.batches, .allocations = allocations()};
 }
 
 /// A consumer's requests other than Fetch, each after the response to the one before.
@@ -81,6 +116,9 @@ const std::vector<Workload>& workloads() {
       of_consumer("offset-commit", Verb::kOffsetCommit),
       of_consumer("heartbeat", Verb::kHeartbeat),
       of_consumer("share-fetch", Verb::kShareFetch),
+      stream("stream-of-10", 10, 1, 1),
+      stream("stream-of-1000", 1000, 1, 1),
+      stream("stream-on-3-nodes", 99, 3, 21),
   };
   return all;
 }
@@ -91,7 +129,8 @@ const Workload* find_workload(const std::string& name) {
 }
 
 Counted serve(const Workload& workload, std::uint64_t turns, const std::filesystem::path& directory) {
-  LoneNode node(workload.shards, workload.topics, workload.partitions, directory);
+  LoneNode node(workload.shards, workload.topics, workload.partitions, directory, workload.nodes);
+  if (workload.verb == Verb::kStream) return serve_stream(node, workload, turns);
   if (workload.verb >= Verb::kMetadata) return serve_consumer(node, workload, turns);
   const OpenRings rings;
   const std::function<void()> serve_once = [&node] { node.serve(); };

@@ -10,6 +10,7 @@
 namespace walrus::budget {
 
 /// The verbs from kProduce on are Kafka's; kConsume is its Fetch. kFetch, kProduce and kConsume are counted by record.
+/// kStream is a Produce and the waiting Fetch that gets its batches, counted by batch.
 enum class Verb : std::uint8_t {
   kPut,
   kGet,
@@ -21,6 +22,7 @@ enum class Verb : std::uint8_t {
   kOffsetCommit,
   kHeartbeat,
   kShareFetch,
+  kStream,
 };
 
 struct Workload {
@@ -30,6 +32,8 @@ struct Workload {
   std::size_t topics = 1;
   std::uint32_t partitions = 1;  ///< of each topic
   std::size_t shards = 1;
+  std::size_t nodes = 1;    ///< each has a replica of every partition
+  std::size_t batches = 1;  ///< of each Produce of kStream
   Verb verb = Verb::kPut;
   bool system_calls = true;  ///< whether they are counted; false where the log's timing decides their number
 };
