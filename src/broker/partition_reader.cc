@@ -79,17 +79,20 @@ PartitionReader::PartitionReader(io::Loop& loop, const ShardDirectory& directory
 
 PartitionReader::~PartitionReader() = default;
 
-void PartitionReader::read(std::vector<PartitionRead> requests, const Bounds& bounds, std::weak_ptr<const void> reader,
-                           Done done) {
-  if (requests.empty() || partitions_in_flight_ + requests.size() > kMaxPartitionReads) {
+std::uint64_t PartitionReader::read(std::vector<PartitionRead> requests, const Bounds& bounds,
+                                    std::weak_ptr<const void> reader, Done done) {
+  const std::uint64_t number = next_number_++;
+  const bool has_nothing_to_do = requests.empty() && bounds.max_wait <= io::Duration(0);
+  if (has_nothing_to_do || partitions_in_flight_ + requests.size() > kMaxPartitionReads) {
     std::vector<Result<Part>> refused(requests.size(),
                                       fail(ErrorCode::kOverloaded, "too many partitions are being read"));
-    return loop_.post([refused = std::move(refused), reader = std::move(reader), done = std::move(done)]() mutable {
+    loop_.post([refused = std::move(refused), reader = std::move(reader), done = std::move(done)]() mutable {
       if (!reader.expired()) done(std::move(refused));
     });
+    return number;
   }
   const auto read = std::make_shared<Read>();
-  read->number = next_number_++;
+  read->number = number;
   read->parts.assign(requests.size(), fail(ErrorCode::kNotLeader, "no node that has the records answers"));
   const io::TimePoint now = loop_.now();
   read->wait_until = now + (stopped_ ? io::Duration(0) : std::min<io::Duration>(bounds.max_wait, limits::kMaxReadWait));
@@ -99,9 +102,19 @@ void PartitionReader::read(std::vector<PartitionRead> requests, const Bounds& bo
   read->done = std::move(done);
   partitions_in_flight_ += requests.size();
   reads_.emplace_hint(reads_.end(), read->number, read);
-  begin(read, std::move(requests), bounds);
+  if (!requests.empty()) begin(read, std::move(requests), bounds);
   arm(read);
   if (!drop_abandoned_.armed()) drop_abandoned_ = loop_.after(kAbandonedCheck, [this] { drop_abandoned(); });
+  return number;
+}
+
+void PartitionReader::end_wait(std::uint64_t number) {
+  const auto found = reads_.find(number);
+  if (found == reads_.end()) return;
+  found->second->wait_until = io::TimePoint::min();
+  loop_.post([this, weak = std::weak_ptr(found->second)] {
+    if (const ReadPtr alive = weak.lock()) complete_if_ready(alive);
+  });
 }
 
 void PartitionReader::begin(const ReadPtr& read, std::vector<PartitionRead> requests, const Bounds& bounds) {

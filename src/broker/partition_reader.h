@@ -23,6 +23,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/transaction.h"
+#include "broker/partition_watches.h"
 #include "broker/retry_pauses.h"
 #include "broker/shard_directory.h"
 #include "io/flow.h"
@@ -74,8 +75,13 @@ class PartitionReader {
   ~PartitionReader();
 
   /// `done` never runs before the call returns. The read is cancelled, without `done`, when `reader` expires.
-  /// kOverloaded for all partitions when too many partition reads are in flight.
-  void read(std::vector<PartitionRead> requests, const Bounds& bounds, std::weak_ptr<const void> reader, Done done);
+  /// kOverloaded for all partitions when too many partition reads are in flight. Without requests it only waits.
+  /// Returns a number for end_wait().
+  std::uint64_t read(std::vector<PartitionRead> requests, const Bounds& bounds, std::weak_ptr<const void> reader,
+                     Done done);
+  /// Completes the read with the data that it has, after the call has returned. Does nothing if it has completed.
+  void end_wait(std::uint64_t number);
+  PartitionWatches& watches() { return watches_; }
   /// Completes every read with the data that it has. Later reads do not wait, and no request is retried.
   void stop_waiting();
   bool is_stopping() const { return stopped_; }
@@ -123,6 +129,7 @@ class PartitionReader {
   bool stopped_ = false;
   io::Timer drop_abandoned_;
   RetryPauses retry_pauses_{loop_};
+  PartitionWatches watches_{loop_, directory_};
 };
 
 /// The batches in Kafka's wire format, as pieces to send in order. Each gets its leader epoch,

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "broker/shard_read.h"
 
 namespace walrus::broker {
 
@@ -14,12 +13,12 @@ constexpr auto kRetryPause = std::chrono::milliseconds(100);
 constexpr std::size_t kFirstCleanupSize = 16;
 
 void remove_expired(std::vector<PartitionTails::Waiter>& waiters) {
-  std::erase_if(waiters, [](const PartitionTails::Waiter& each) { return each.read.expired(); });
+  std::erase_if(waiters, [](const PartitionTails::Waiter& each) { return each.waiter.expired(); });
 }
 
 void notify_waiters(const std::vector<PartitionTails::Waiter>& waiters) {
   for (const PartitionTails::Waiter& each : waiters) {
-    if (const auto read = each.read.lock()) read->on_tail_moved(each.index);
+    if (const auto waiter = each.waiter.lock()) waiter->on_tail_moved(each.index);
   }
 }
 
@@ -36,14 +35,27 @@ void PartitionTails::wait(PartitionId id, const std::string& partition, Isolatio
                           const std::optional<Watermarks>& at_end, Waiter waiter) {
   const Key key(id, isolation);
   Tail& tail = tails_[key];
+  if (at_end && (!tail.end || tail.end->high < beyond)) tail.end = at_end;
+  add_waiter(key, tail, partition, beyond, std::move(waiter));
+}
+
+void PartitionTails::watch(const metadata::PartitionPtr& partition, Offset beyond, Waiter waiter) {
+  if (context_.metadata.view()->find_partition(partition->id) != partition) return notify_waiters({std::move(waiter)});
+  const Key key(partition->id, Isolation::kReadUncommitted);
+  Tail& tail = tails_[key];
+  if (tail.watched && tail.watched != partition) notify(tail);  // on_change() has not seen this view yet
+  tail.watched = partition;
+  add_waiter(key, tail, partition->name, beyond, std::move(waiter));
+}
+
+void PartitionTails::add_waiter(Key key, Tail& tail, const std::string& partition, Offset beyond, Waiter waiter) {
   if (!tail.watch) {
-    tail.watch = std::make_shared<TailWatch>(context_, partition, isolation);
+    tail.watch = std::make_shared<TailWatch>(context_, partition, key.second);
     tail.stripe = metadata::View::stripe_of(partition);
     tail.cleanup_at = kFirstCleanupSize;
   }
   const bool is_lowest = tail.waiters.empty() || beyond < tail.lowest_awaited;
   tail.waiters.push_back(std::move(waiter));
-  if (at_end && (!tail.end || tail.end->high < beyond)) tail.end = at_end;
   if (is_lowest) {
     tail.lowest_awaited = beyond;
     tail.watch->wait_for_more(beyond, [this, key] { on_moved(key); });
@@ -57,9 +69,14 @@ void PartitionTails::wait(PartitionId id, const std::string& partition, Isolatio
 
 void PartitionTails::on_moved(Key key) {
   const auto found = tails_.find(key);
-  if (found == tails_.end()) return;
-  found->second.end.reset();
-  notify_waiters(std::exchange(found->second.waiters, {}));
+  if (found != tails_.end()) notify(found->second);
+}
+
+void PartitionTails::notify(Tail& tail) {
+  tail.end.reset();
+  tail.watched.reset();
+  notify_waiters(tail.waiters);
+  tail.waiters.clear();
 }
 
 void PartitionTails::retry(Waiter waiter) {
@@ -70,8 +87,11 @@ void PartitionTails::retry(Waiter waiter) {
 }
 
 void PartitionTails::on_change(const ViewChange& change) {
-  for (auto& [id, tail] : tails_) {
-    if (change.concerns(tail.stripe)) tail.watch->on_change();
+  const metadata::ViewPtr view = context_.metadata.view();
+  for (auto& [key, tail] : tails_) {
+    if (!change.concerns(tail.stripe)) continue;
+    tail.watch->on_change();
+    if (tail.watched && view->find_partition(key.first) != tail.watched) notify(tail);
   }
 }
 

@@ -18,13 +18,18 @@
 
 namespace walrus::broker {
 
-class ShardRead;
+class TailWaiter {
+ public:
+  virtual ~TailWaiter() = default;
+  /// A partition that it waits for may have new records. It must not call the PartitionTails.
+  virtual void on_tail_moved(std::uint32_t index) = 0;
+};
 
 class PartitionTails {
  public:
   struct Waiter {
-    std::weak_ptr<ShardRead> read;
-    std::uint32_t index = 0;  ///< of the partition within that ShardRead
+    std::weak_ptr<TailWaiter> waiter;
+    std::uint32_t index = 0;  ///< of the partition among those of the waiter
   };
 
   explicit PartitionTails(const QueueContext& context) : context_(context) {}
@@ -36,10 +41,13 @@ class PartitionTails {
   /// The watermarks, without a request to another node. With a remote leader they are known only while the partition
   /// is watched, and may be slightly stale: wait() then notifies.
   std::optional<Watermarks> known_end(const metadata::PartitionInfo& partition, Isolation isolation) const;
-  /// ShardRead::on_tail_moved() runs once the partition has records past `beyond`, or spuriously; never before the call
+  /// The waiter is notified once the partition has records past `beyond`, or spuriously; never before the call
   /// returns. `at_end`: what the leader has reported, if both watermarks were `beyond`.
   void wait(PartitionId id, const std::string& partition, Isolation isolation, Offset beyond,
             const std::optional<Watermarks>& at_end, Waiter waiter);
+  /// As wait() for the high watermark, but the waiter is also notified once the view has anything but `partition`. That
+  /// may be before the call returns.
+  void watch(const metadata::PartitionPtr& partition, Offset beyond, Waiter waiter);
   /// Notifies the waiter after a short pause.
   void retry(Waiter waiter);
 
@@ -51,15 +59,18 @@ class PartitionTails {
  private:
   struct Tail {
     std::shared_ptr<TailWatch> watch;
-    std::size_t stripe = 0;              // stripe, from metadata::View::stripe_of()
-    Offset lowest_awaited;               // the lowest offset that any waiter waits for
-    std::optional<Watermarks> end = {};  // as last known; cleared when it moves
+    std::size_t stripe = 0;               // stripe, from metadata::View::stripe_of()
+    Offset lowest_awaited;                // the lowest offset that any waiter waits for
+    std::optional<Watermarks> end = {};   // as last known; cleared when it moves
+    metadata::PartitionPtr watched = {};  // as the waiters of watch() know it; null without any
     std::vector<Waiter> waiters = {};
     std::size_t cleanup_at = 0;  // remove expired waiters when there are this many
   };
 
   using Key = std::pair<PartitionId, Isolation>;
 
+  void add_waiter(Key key, Tail& tail, const std::string& partition, Offset beyond, Waiter waiter);
+  static void notify(Tail& tail);
   void on_moved(Key key);
   void drop_unused();
 

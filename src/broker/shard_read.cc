@@ -180,7 +180,7 @@ void ShardRead::end_pass() {
     PartitionFetch& fetch = partitions_[result.index];
     const std::optional<Watermarks> at_end = fetch.end_pass();
     if (!may_wait || fetch.failed || fetch.max_bytes == 0 || fetch.downloading) continue;
-    PartitionTails::Waiter waiter{.read = weak_from_this(), .index = result.index};
+    PartitionTails::Waiter waiter{.waiter = weak_from_this(), .index = result.index};
     // After one failure, wait for the next leader to report its high watermark. After more, retry on a timer.
     if (fetch.failures > 1 || fetch.id == PartitionId()) {
       tails_.retry(std::move(waiter));

@@ -25,7 +25,7 @@
 
 namespace walrus::broker {
 
-class ShardRead : public std::enable_shared_from_this<ShardRead> {
+class ShardRead final : public TailWaiter, public std::enable_shared_from_this<ShardRead> {
  public:
   struct PartitionResult {
     std::uint32_t index = 0;          ///< among the partitions of this ShardRead, as every `index` below
@@ -40,8 +40,7 @@ class ShardRead : public std::enable_shared_from_this<ShardRead> {
             std::weak_ptr<const void> read, Report report);
 
   void start();
-  /// A partition that this read waits for may have new records.
-  void on_tail_moved(std::uint32_t index);
+  void on_tail_moved(std::uint32_t index) override;
 
  private:
   /// The calls whose results a pass waits for. Each ends with run().

@@ -6,7 +6,7 @@ namespace walrus::broker {
 
 TailWatch::TailWatch(const QueueContext& context, std::string partition, Isolation isolation)
     : context_(context),
-      partition_(std::move(partition)),
+      partition_(context.metadata, std::move(partition)),
       isolation_(isolation),
       retry_(context.loop, [this] { send_query(); }) {}
 
@@ -18,7 +18,7 @@ void TailWatch::wait_for_more(Offset beyond, std::function<void()> moved) {
 
 void TailWatch::on_change() {
   if (!moved_) return;
-  const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(partition_);
+  const metadata::PartitionPtr partition = partition_.find();
   if (in_flight_ && partition && partition->last().epoch == query_epoch_) return;
   retry_.cancel();
   // The records that the readers wait for may be in a segment that this node did not know.
@@ -28,7 +28,7 @@ void TailWatch::on_change() {
 void TailWatch::send_query() {
   in_flight_ = false;
   if (!moved_) return;
-  const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(partition_);
+  const metadata::PartitionPtr partition = partition_.find();
   if (!partition) return report();
   in_flight_ = true;
   query_epoch_ = partition->last().epoch;

@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 
+#include "broker/known_partition.h"
 #include "broker/partition_queue.h"
 #include "broker/retry_timer.h"
 
@@ -30,7 +31,7 @@ class TailWatch : public std::enable_shared_from_this<TailWatch> {
   void report();
 
   QueueContext context_;
-  const std::string partition_;
+  KnownPartition partition_;
   const Isolation isolation_;
   Offset beyond_;
   std::function<void()> moved_;  // empty: no reader waits

@@ -11,41 +11,45 @@ constexpr std::int32_t kNoEpoch = -1;    // ends a session, or fetches without o
 
 }  // namespace
 
-FetchSession::Begun FetchSession::begin(const FetchRequest& request, bool by_id, std::int32_t fresh_id,
-                                        std::shared_ptr<std::size_t> in_shard) {
+KafkaError FetchSession::begin(const FetchRequest& request, bool by_id, std::int32_t fresh_id,
+                               const std::shared_ptr<std::size_t>& in_shard) {
   response_kind_ = ResponseKind::kWithoutSession;
   if (request.session_epoch == kNoEpoch) {
     if (request.session == id_) close();
-    return {};
+    return KafkaError::kNone;
   }
   if (request.session_epoch == kFirstEpoch) {
     close();
-    in_shard_ = std::move(in_shard);
-    if (!update({.topics = request.topics}) || entries_.empty()) return {};
+    in_shard_ = in_shard;
+    if (!update({.topics = request.topics}) || by_key_.empty()) return KafkaError::kNone;
     id_ = fresh_id;
     next_epoch_ = 1;
     by_id_ = by_id;
     response_kind_ = ResponseKind::kFull;
-    return {};
+    return KafkaError::kNone;
   }
-  if (id_ == 0 || request.session != id_) return {.error = KafkaError::kFetchSessionIdNotFound};
-  if (request.session_epoch != next_epoch_) return {.error = KafkaError::kInvalidFetchSessionEpoch};
-  if (by_id != by_id_) return {.error = KafkaError::kFetchSessionTopicIdError};
-  if (!update(request)) return {.error = KafkaError::kFetchSessionIdNotFound};
+  if (id_ == 0 || request.session != id_) return KafkaError::kFetchSessionIdNotFound;
+  if (request.session_epoch != next_epoch_) return KafkaError::kInvalidFetchSessionEpoch;
+  if (by_id != by_id_) return KafkaError::kFetchSessionTopicIdError;
+  if (!update(request)) return KafkaError::kFetchSessionIdNotFound;
   next_epoch_ = next_epoch_ == std::numeric_limits<std::int32_t>::max() ? 1 : next_epoch_ + 1;
-  if (entries_.empty()) {
+  if (by_key_.empty()) {
     close();
   } else {
     response_kind_ = ResponseKind::kIncremental;
   }
-  return {.topics = all_topics()};
+  find_idle();
+  return KafkaError::kNone;
 }
 
 bool FetchSession::update(const FetchRequest& request) {
   for (const FetchRequest::Topic& topic : request.topics) {
     for (const FetchRequest::Partition& partition_request : topic.partitions) {
       if (const auto known = by_key_.find({partition_request.index, topic.id, topic.name}); known != by_key_.end()) {
-        known->second->partition_request = partition_request;
+        Entry& entry = *known->second;
+        if (entry.partition_request.leader_epoch != partition_request.leader_epoch) entry.watch.reset();
+        entry.partition_request = partition_request;
+        make_due(known->second);
         continue;
       }
       if (*in_shard_ >= kMaxSessionPartitions) {
@@ -53,7 +57,7 @@ bool FetchSession::update(const FetchRequest& request) {
         return false;
       }
       ++*in_shard_;
-      const auto entry = entries_.insert(entries_.end(), {std::string(topic.name), topic.id, partition_request});
+      const auto entry = due_.insert(due_.end(), {std::string(topic.name), topic.id, partition_request});
       by_key_.emplace(Key(partition_request.index, topic.id, entry->topic), entry);
     }
   }
@@ -61,16 +65,49 @@ bool FetchSession::update(const FetchRequest& request) {
     for (const std::int32_t index : topic.partitions) {
       const auto known = by_key_.extract({index, topic.id, topic.name});
       if (known.empty()) continue;
-      entries_.erase(known.mapped());
+      (known.mapped()->is_idle ? idle_ : due_).erase(known.mapped());
       --*in_shard_;
     }
   }
   return true;
 }
 
-std::vector<FetchRequest::Topic> FetchSession::all_topics() const {
+void FetchSession::make_due(Entries::iterator entry) {
+  if (std::exchange(entry->is_idle, false)) due_.splice(due_.end(), idle_, entry);
+}
+
+/// A client that has dropped the last response asks for the same offset as before, and gets the records again.
+void FetchSession::find_idle() {
+  for (auto next = due_.begin(); next != due_.end();) {
+    const auto entry = next++;
+    entry->is_idle = entry->watch && entry->partition_request.offset == entry->sent_high_watermark;
+    if (entry->is_idle) idle_.splice(idle_.end(), due_, entry);
+  }
+}
+
+void FetchSession::make_all_due() {
+  while (!idle_.empty()) make_due(idle_.begin());
+}
+
+void FetchSession::check_idle(const std::shared_ptr<const metadata::Access>& access, io::TimePoint now) {
+  if (access == checked_access_ && now < next_check_) return;
+  checked_access_ = access;
+  next_check_ = now + kIdlePartitionCheck;
+  make_all_due();
+}
+
+void FetchSession::on_moved(Entries::iterator entry) {
+  entry->watch.reset();
+  if (!entry->is_idle) return;
+  make_due(entry);
+  has_more_due_ = true;
+  if (when_more_due_) std::exchange(when_more_due_, {})();
+}
+
+std::vector<FetchRequest::Topic> FetchSession::due_topics() {
+  has_more_due_ = false;
   std::vector<FetchRequest::Topic> topics;
-  for (const Entry& entry : entries_) {
+  for (const Entry& entry : due_) {
     const bool same = !topics.empty() && topics.back().id == entry.topic_id && topics.back().name == entry.topic;
     if (!same) topics.push_back({.name = entry.topic, .id = entry.topic_id});
     topics.back().partitions.push_back(entry.partition_request);
@@ -78,35 +115,49 @@ std::vector<FetchRequest::Topic> FetchSession::all_topics() const {
   return topics;
 }
 
-void FetchSession::end(FetchResponse& response) {
-  if (response_kind_ == ResponseKind::kWithoutSession) return;
+bool FetchSession::note_sent(Entry& entry, const FetchResponse::Partition& partition) {
+  const bool changed = partition.error != KafkaError::kNone || partition.preferred_replica >= 0 ||
+                       partition.high_watermark != entry.sent_high_watermark ||
+                       partition.last_stable_offset != entry.sent_last_stable ||
+                       partition.start_offset != entry.sent_start_offset;
+  entry.sent_high_watermark = partition.error == KafkaError::kNone ? partition.high_watermark : -1;
+  entry.sent_last_stable = partition.last_stable_offset;
+  entry.sent_start_offset = partition.start_offset;
+  return changed;
+}
+
+void FetchSession::end(FetchResponse& response, std::span<metadata::PartitionPtr> caught_up,
+                       const StartWatch& start_watch) {
+  when_more_due_ = {};
   response.session = id_;
-  auto next = entries_.begin();
+  auto next = due_.begin();
+  auto next_caught_up = caught_up.begin();
   for (FetchResponse::Topic& topic : response.topics) {
-    std::vector<FetchResponse::Partition> included;
+    auto included = topic.partitions.begin();
     for (FetchResponse::Partition& partition : topic.partitions) {
       const auto entry = next++;
-      const bool has_records = !partition.records.batches.empty();
-      const bool changed = has_records || partition.error != KafkaError::kNone || partition.preferred_replica >= 0 ||
-                           partition.high_watermark != entry->sent_high_watermark ||
-                           partition.last_stable_offset != entry->sent_last_stable ||
-                           partition.start_offset != entry->sent_start_offset;
-      entry->sent_high_watermark = partition.error == KafkaError::kNone ? partition.high_watermark : -1;
-      entry->sent_last_stable = partition.last_stable_offset;
-      entry->sent_start_offset = partition.start_offset;
+      metadata::PartitionPtr& at_end = *next_caught_up++;
+      const bool changed = note_sent(*entry, partition);
+      if (changed || !at_end) entry->watch.reset();
+      if (at_end && !entry->watch) {
+        entry->watch = start_watch(std::move(at_end), Offset(static_cast<std::uint64_t>(partition.high_watermark)),
+                                   [this, entry] { on_moved(entry); });
+      }
       // Move it to the back, so that no partition starves when responses are full.
-      if (has_records) entries_.splice(entries_.end(), entries_, entry);
-      if (changed || response_kind_ == ResponseKind::kFull) included.push_back(std::move(partition));
+      const bool has_records = !partition.records.batches.empty();
+      if (has_records) due_.splice(due_.end(), due_, entry);
+      if (has_records || changed || response_kind_ == ResponseKind::kFull) std::swap(*included++, partition);
     }
-    topic.partitions = std::move(included);
+    topic.partitions.erase(included, topic.partitions.end());
   }
   std::erase_if(response.topics, [](const FetchResponse::Topic& topic) { return topic.partitions.empty(); });
 }
 
 void FetchSession::close() {
-  if (in_shard_) *in_shard_ -= entries_.size();
+  if (in_shard_) *in_shard_ -= by_key_.size();
   by_key_.clear();
-  entries_.clear();
+  due_.clear();
+  idle_.clear();
   id_ = 0;
 }
 

@@ -1,28 +1,39 @@
 // The fetch session of one connection (KIP-227). It remembers the partitions that the client reads, so that requests
 // and responses list only those that have changed. It ends with the connection, or when the client starts a new one.
 //
-// The connection sends one Fetch at a time: begin(), then end() with its response. Loop thread only.
+// A request reads only the partitions that are *due*. A partition that the client has read to its end gets a watch
+// (broker/partition_watches.h), and is *idle* from the next request on, until the watch fires or the client seeks.
+//
+// The connection sends one Fetch at a time: begin(), due_topics() once or more, then end() with its response. Loop
+// thread only.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
-#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <tuple>
 #include <vector>
 
 #include "base/ids.h"
+#include "io/loop.h"
 #include "kafka_protocol/errors.h"
 #include "kafka_protocol/fetch.h"
+#include "metadata/state/view.h"
 
 namespace walrus::kafka {
 
-/// Over all sessions of a shard; each uses about 250 bytes. At the limit a client continues without a session.
+/// Over all sessions of a shard; each uses about 400 bytes. At the limit a client continues without a session.
 inline constexpr std::size_t kMaxSessionPartitions = 200'000;
+/// Idle partitions are read this often all the same. No watch fires when this node is cut off from a leader, and the
+/// client needs the error to go elsewhere.
+inline constexpr auto kIdlePartitionCheck = std::chrono::seconds(2);
 
 class FetchSession {
  public:
@@ -31,16 +42,31 @@ class FetchSession {
   FetchSession& operator=(const FetchSession&) = delete;
   ~FetchSession() { close(); }
 
-  struct Begun {
-    KafkaError error = KafkaError::kNone;  ///< of the whole request
-    /// All partitions to be read, if they are not just those of the request. Valid until the next call.
-    std::optional<std::vector<FetchRequest::Topic>> topics = {};
-  };
-  /// `by_id`: the request names topics by id. `fresh_id`: above 0. `in_shard` counts the partitions of all sessions.
-  Begun begin(const FetchRequest& request, bool by_id, std::int32_t fresh_id, std::shared_ptr<std::size_t> in_shard);
+  /// Returns the error of the whole request. `by_id`: the request names topics by id. `fresh_id`: above 0. `in_shard`
+  /// counts the partitions of all sessions.
+  KafkaError begin(const FetchRequest& request, bool by_id, std::int32_t fresh_id,
+                   const std::shared_ptr<std::size_t>& in_shard);
+  /// The request of begin() belongs to this session. Otherwise it is read as it is, and needs no other call.
+  bool has_request() const { return response_kind_ != ResponseKind::kWithoutSession; }
 
-  /// Removes what the client already knows from the response. REQUIRES: it has the partitions of begin(), in order.
-  void end(FetchResponse& response);
+  void make_all_due();
+  /// Makes all partitions due if the users or ACLs have changed, or after kIdlePartitionCheck.
+  void check_idle(const std::shared_ptr<const metadata::Access>& access, io::TimePoint now);
+  /// The partitions to be read. The names are valid until the next begin().
+  std::vector<FetchRequest::Topic> due_topics();
+  std::size_t size() const { return by_key_.size(); }
+  bool has_idle() const { return !idle_.empty(); }
+  /// A partition has become due since due_topics().
+  bool has_more_due() const { return has_more_due_; }
+  /// `task` runs when has_more_due() becomes true, unless end() comes first.
+  void when_more_due(io::Task task) { when_more_due_ = std::move(task); }
+
+  /// See PartitionWatches::add().
+  using StartWatch = std::function<std::shared_ptr<const void>(metadata::PartitionPtr, Offset end, io::Task moved)>;
+  /// Removes what the client already knows from the response. `caught_up` has an element for each of its partitions:
+  /// null, unless the client gets all records up to the high watermark. REQUIRES: the response has the partitions of
+  /// the last due_topics(), in order.
+  void end(FetchResponse& response, std::span<metadata::PartitionPtr> caught_up, const StartWatch& start_watch);
 
  private:
   struct Entry {
@@ -50,22 +76,34 @@ class FetchSession {
     std::int64_t sent_high_watermark = -1;
     std::int64_t sent_last_stable = -1;
     std::int64_t sent_start_offset = -1;
+    std::shared_ptr<const void> watch = {};  ///< nothing has changed since these three were sent
+    bool is_idle = false;
   };
+  using Entries = std::list<Entry>;
   using Key = std::tuple<std::int32_t, Uuid, std::string_view>;
   enum class ResponseKind : std::uint8_t { kWithoutSession, kFull, kIncremental };
 
   /// Returns false and closes the session when kMaxSessionPartitions is reached.
   bool update(const FetchRequest& request);
-  std::vector<FetchRequest::Topic> all_topics() const;
+  void make_due(Entries::iterator entry);
+  void find_idle();
+  void on_moved(Entries::iterator entry);
+  /// Returns whether the client has to be told.
+  static bool note_sent(Entry& entry, const FetchResponse::Partition& partition);
   void close();
 
   std::int32_t id_ = 0;  // 0: there is no session
   std::int32_t next_epoch_ = 0;
   bool by_id_ = false;
   ResponseKind response_kind_ = ResponseKind::kWithoutSession;
-  std::list<Entry> entries_;                          // in the order in which they are read
-  std::map<Key, std::list<Entry>::iterator> by_key_;  // the keys view the names in entries_
+  Entries due_;  // in the order in which they are read
+  Entries idle_;
+  std::map<Key, Entries::iterator> by_key_;  // the keys view the names in the entries
   std::shared_ptr<std::size_t> in_shard_;
+  bool has_more_due_ = false;
+  io::Task when_more_due_;
+  std::shared_ptr<const metadata::Access> checked_access_;  // when all partitions were last due
+  io::TimePoint next_check_{};
 };
 
 }  // namespace walrus::kafka

@@ -46,7 +46,7 @@ target_include_directories(walrus-sim-planted PRIVATE ${PROJECT_SOURCE_DIR} ${CM
 target_link_libraries(walrus-sim-planted PRIVATE walrus_sim CLI11::CLI11 PkgConfig::RAFT)
 walrus_compile_as(walrus-sim-planted data_path)
 
-walrus_test(sim_test SOURCES cluster_sim_test.cc compaction_test.cc dead_letters_test.cc history_test.cc degraded_leader_test.cc roll_cause_test.cc transfer_test.cc degraded_node_test.cc weaker_fsync_test.cc wrong_clock_test.cc LIBS walrus_sim TIMEOUT 300
+walrus_test(sim_test SOURCES cluster_sim_test.cc compaction_test.cc dead_letters_test.cc fetch_session_test.cc history_test.cc degraded_leader_test.cc roll_cause_test.cc transfer_test.cc degraded_node_test.cc weaker_fsync_test.cc wrong_clock_test.cc LIBS walrus_sim TIMEOUT 300
   PROCESSORS 3)  # they never wait: real nodes that run beside them need the other core
 walrus_test(sim_disks_test SOURCES damage_test.cc full_disk_test.cc healing_test.cc one_bad_file_test.cc restart_wait_test.cc LIBS walrus_sim TIMEOUT 300)
 walrus_test(sim_transactions_test SOURCES transactions/stories_test.cc LIBS walrus_sim TIMEOUT 300)

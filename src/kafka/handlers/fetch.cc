@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <limits>
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -38,6 +40,8 @@ std::vector<FetchResponse::Aborted> aborted_in(const PartitionReader::Part& part
 }
 
 constexpr std::int16_t kFirstHintFetch = 16;
+/// Reading so many bytes of small batches takes about as long as visiting a partition.
+constexpr std::size_t kBytesPerVisit = 4 * limits::kKiB;
 
 /// A replica of the open segment in `rack` that the client can reach, this node before others.
 std::optional<NodeId> replica_in_rack(const Context& context, const Caller& caller, const metadata::View& view,
@@ -52,7 +56,8 @@ std::optional<NodeId> replica_in_rack(const Context& context, const Caller& call
 }
 
 /// A Fetch in flight. It first reads what is available; if that is less than min_bytes, it reads again and waits for
-/// more. So only requests that do not wait reserve memory for a large response.
+/// more. So only requests that do not wait reserve memory for a large response. In a session it reads the partitions
+/// that are due, and begins anew when an idle one becomes due during the wait.
 class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
  public:
   PendingFetch(const Context& context, const Caller& caller, const FetchRequest& request, Responder responder)
@@ -60,19 +65,53 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
         connection_(caller.connection),
         authorizer_(caller.authorizer),
         user_(caller.user),
-        session_(caller.fetch_session),
+        session_(caller.fetch_session->has_request() ? caller.fetch_session : nullptr),
+        rack_(request.rack),
         request_max_bytes_(positive(request.max_bytes)),
         max_bytes_(std::min(request_max_bytes_, caller.max_reply_bytes)),
         min_bytes_(std::min(positive(request.min_bytes), max_bytes_)),
-        wait_left_(std::clamp<io::Duration>(std::chrono::milliseconds(request.max_wait_ms), io::Duration::zero(),
-                                            limits::kMaxReadWait)),
+        max_wait_(std::clamp<io::Duration>(std::chrono::milliseconds(request.max_wait_ms), io::Duration::zero(),
+                                           limits::kMaxReadWait)),
         isolation_(isolation_from(request.isolation)),
-        response_(outline_response<FetchResponse>(request)),
-        responder_(std::move(responder)) {
-    const metadata::ViewPtr view = context.metadata.view();
+        responder_(std::move(responder)) {}
+
+  void start(const Caller& caller, const FetchRequest& request) {
+    if (session_) {
+      // A watch fires a moment after the write's response, and a request that does not wait could miss it.
+      if (min_bytes_ == 0 || max_wait_ == io::Duration::zero()) session_->make_all_due();
+      session_->check_idle(authorizer_ != nullptr ? authorizer_->access() : nullptr, context_.loop.turn_time());
+      resolve(caller, {.topics = session_->due_topics()});
+      if (session_->has_idle()) caller_.emplace(caller).recent_topics = nullptr;
+      if (partition_count_ == 0) return wait();
+    } else {
+      resolve(caller, request);
+    }
+    read({.min_bytes = 0, .max_bytes = max_bytes_});
+  }
+
+ private:
+  /// A partition that is read.
+  struct Reading {
+    FetchResponse::Partition* response;  // into response_
+    std::size_t position;                // among the partitions of response_
+    metadata::PartitionPtr partition;
+    std::size_t batches_sent = 0;
+  };
+  using Parts = std::vector<Result<PartitionReader::Part>>;
+
+  bool by_id() const { return responder_.version() >= FetchRequest::kByIdSince; }
+
+  /// Outlines the response, and finds the partitions to read.
+  void resolve(const Caller& caller, const FetchRequest& request) {
+    response_ = outline_response<FetchResponse>(request);
+    reads_.clear();
+    readings_.clear();
+    partition_count_ = 0;
+    const metadata::ViewPtr view = context_.metadata.view();
     const auto add = [&](const FoundTopic& topic, const FetchRequest::Partition& partition_request,
                          auto& partition_response) {
-      const FoundPartition partition = topic.partition(*view, partition_request.index);
+      const std::size_t position = partition_count_++;
+      FoundPartition partition = topic.partition(*view, partition_request.index);
       if (!partition) {
         partition_response.aborted.emplace();
         return refuse(partition_response, partition.error);
@@ -82,12 +121,11 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
         return refuse(partition_response, error);
       }
       if (partition_request.offset < 0) return refuse(partition_response, KafkaError::kOffsetOutOfRange);
-      const auto near =
-          request.rack.empty() ? std::nullopt : replica_in_rack(context, caller, *view, *partition, request.rack);
+      const auto near = rack_.empty() ? std::nullopt : replica_in_rack(context_, caller, *view, *partition, rack_);
       if (!near && redirect_to_leader(caller, *view, *partition, partition_request, partition_response)) return;
-      if (near && near != context.self) {
+      if (near && near != context_.self) {
         partition_response.preferred_replica = broker_id(*near);
-        wait_left_ = io::Duration::zero();
+        max_wait_ = io::Duration::zero();
       }
       caller.note_topic(Direction::kOut, partition->topic->name);
       reads_.push_back(
@@ -95,24 +133,45 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
            .from = Offset(static_cast<std::uint64_t>(partition_request.offset)),
            .max_bytes = partition_response.preferred_replica < 0 ? positive(partition_request.max_bytes) : 0,
            .id = by_id() ? partition->id : PartitionId(),
-           .own_replica = near == context.self && partition->last().leader != context.self,
+           .own_replica = near == context_.self && partition->last().leader != context_.self,
            .leader_epoch = epoch_from(partition_request.leader_epoch)});
-      partition_responses_.push_back(&partition_response);
+      readings_.push_back({&partition_response, position, std::move(partition.info)});
     };
     each_partition(caller, metadata::Operation::kRead, *view, by_id(), request, response_, add);
   }
 
-  void read(PartitionReader::Bounds bounds) {
+  std::uint64_t read(PartitionReader::Bounds bounds) {
     bounds.isolation = isolation_;
     bounds.skips_cold = true;
-    context_.reader.read(
-        reads_, bounds, connection_,
-        [self = shared_from_this()](const std::vector<Result<PartitionReader::Part>>& parts) { self->on_read(parts); });
+    return context_.reader.read(reads_, bounds, connection_,
+                                [self = shared_from_this()](const Parts& parts) { self->on_read(parts); });
   }
-  void read_available() { read({.min_bytes = 0, .max_bytes = max_bytes_}); }
 
- private:
-  bool by_id() const { return responder_.version() >= FetchRequest::kByIdSince; }
+  void wait() {
+    const io::TimePoint now = context_.loop.turn_time();
+    if (!deadline_) deadline_ = now + max_wait_;
+    responder_.wait();
+    const std::uint64_t number =
+        read({.min_bytes = min_bytes_, .max_bytes = max_bytes_, .max_wait = std::min(max_wait_, *deadline_ - now)});
+    if (!caller_) return;
+    session_->when_more_due([&reader = context_.reader, number] { reader.end_wait(number); });
+  }
+
+  /// For a read that has found fewer than min_bytes.
+  bool may_wait() const {
+    if (max_wait_ == io::Duration::zero()) return false;
+    if (!deadline_) return !reads_.empty();
+    return has_more_due() && context_.loop.turn_time() < *deadline_ && !context_.reader.is_stopping();
+  }
+  bool has_more_due() const { return caller_ && session_->has_more_due(); }
+
+  /// With a large min_bytes the same partitions could be read again for each idle one. Once that has cost as much as a
+  /// visit of all, the request waits for all.
+  void resolve_again(std::size_t bytes_read) {
+    repeated_ += reads_.size() + bytes_read / kBytesPerVisit;
+    if (repeated_ > session_->size()) session_->make_all_due();
+    resolve(*caller_, {.topics = session_->due_topics()});
+  }
 
   /// Redirects a consumer with a stale leader epoch, unless it is behind the open segment: it would chase the leader.
   bool redirect_to_leader(const Caller& caller, const metadata::View& view, const metadata::PartitionInfo& partition,
@@ -137,30 +196,48 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
     return error == KafkaError::kUnknownTopicOrPartition && by_id() ? KafkaError::kUnknownTopicId : error;
   }
 
-  void on_read(const std::vector<Result<PartitionReader::Part>>& parts) {
+  void on_read(const Parts& parts) {
     std::size_t bytes = 0;
     std::size_t response_bytes = 0;
-    batches_sent_.assign(parts.size(), 0);
     for (std::size_t i = 0; i < parts.size(); ++i) {
+      Reading& reading = readings_[i];
       if (!parts[i]) {
-        refuse(*partition_responses_[i], fetch_error(parts[i].error().code));
-        redirect_after_error(*partition_responses_[i], reads_[i]);
+        refuse(*reading.response, fetch_error(parts[i].error().code));
+        redirect_after_error(*reading.response, reads_[i]);
         continue;
       }
       bytes += total_size(parts[i]->batches);
-      batches_sent_[i] = fill(*partition_responses_[i], *parts[i], reads_[i].max_bytes, response_bytes);
+      reading.batches_sent = fill(*reading.response, *parts[i], reads_[i].max_bytes, response_bytes);
     }
-    const io::Duration wait = std::exchange(wait_left_, io::Duration::zero());
-    if (waited_) remove_denied();
-    if (bytes >= min_bytes_ || wait == io::Duration::zero() || reads_.empty()) {
-      count_sent(parts);
-      session_->end(response_);
-      return responder_.send(response_);
+    if (bytes >= min_bytes_ || !may_wait()) return respond(parts);
+    for (const Reading& reading : readings_) reading.response->records = {};
+    if (has_more_due()) resolve_again(bytes);
+    wait();
+  }
+
+  void respond(const Parts& parts) {
+    if (deadline_) remove_denied();
+    count_sent(parts);
+    if (session_) end_in_session(parts);
+    responder_.send(response_);
+  }
+
+  void end_in_session(const Parts& parts) {
+    std::vector<metadata::PartitionPtr> caught_up(partition_count_);
+    for (std::size_t i = 0; i < parts.size(); ++i) {
+      Reading& reading = readings_[i];
+      if (reading.response->error != KafkaError::kNone || reading.response->preferred_replica >= 0) continue;
+      const PartitionReader::Part& part = *parts[i];
+      const Offset next =
+          reading.batches_sent == 0
+              ? reads_[i].from
+              : storage::parse_batch_header(part.batches[reading.batches_sent - 1].view())->end_offset();
+      // The last stable offset can move without the high watermark, which is all that a watch follows.
+      if (next == part.end && next == part.last_stable) caught_up[reading.position] = std::move(reading.partition);
     }
-    for (FetchResponse::Partition* partition_response : partition_responses_) partition_response->records = {};
-    waited_ = true;
-    responder_.wait();
-    read({.min_bytes = min_bytes_, .max_bytes = max_bytes_, .max_wait = wait});
+    broker::PartitionWatches& watches = context_.reader.watches();
+    session_->end(response_, caught_up, std::bind_front(&broker::PartitionWatches::add, &watches));
+    watches.flush();
   }
 
   /// librdkafka and franz-go follow a preferred replica before they look at the error, and reset an offset only if the
@@ -175,12 +252,12 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
     partition_response.preferred_replica = is_other ? broker_id(partition->last().leader) : -1;
   }
 
-  void count_sent(const std::vector<Result<PartitionReader::Part>>& parts) const {
+  void count_sent(const Parts& parts) const {
     for (std::size_t i = 0; i < parts.size(); ++i) {
-      if (partition_responses_[i]->error != KafkaError::kNone) continue;
+      if (readings_[i].response->error != KafkaError::kNone) continue;
       std::uint64_t records = 0;
       std::uint64_t bytes = 0;
-      for (const SharedBytes& batch : std::span(parts[i]->batches).first(batches_sent_[i])) {
+      for (const SharedBytes& batch : std::span(parts[i]->batches).first(readings_[i].batches_sent)) {
         records += storage::record_count(batch.view());
         bytes += batch.size();
       }
@@ -195,15 +272,14 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
       const std::string_view topic =
           metadata::topic_of_partition_name(reads_[i].partition).value_or(reads_[i].partition);
       if (authorizer_->may(*user_, metadata::Operation::kRead, metadata::Resource::kTopic, topic)) continue;
-      *partition_responses_[i] = {.index = partition_responses_[i]->index,
-                                  .error = KafkaError::kTopicAuthorizationFailed};
+      *readings_[i].response = {.index = readings_[i].response->index, .error = KafkaError::kTopicAuthorizationFailed};
     }
   }
 
   /// Also cancels the wait, so that the client sees the error immediately.
   void refuse(FetchResponse::Partition& partition_response, KafkaError error) {
     partition_response.error = error;
-    wait_left_ = io::Duration::zero();
+    max_wait_ = io::Duration::zero();
   }
 
   /// Only the first batch of a response may exceed the client's limits. `response_bytes`: the bytes in it so far.
@@ -229,33 +305,34 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
   const std::weak_ptr<const void> connection_;
   const access::Authorizer* const authorizer_;
   const std::shared_ptr<access::Caller> user_;
-  const std::shared_ptr<FetchSession> session_;
+  const std::shared_ptr<FetchSession> session_;  // null for a request without one
+  std::optional<Caller> caller_;                 // kept if the session has idle partitions
+  const std::string rack_;
   const std::size_t request_max_bytes_;
   const std::size_t max_bytes_;
   const std::size_t min_bytes_;
-  io::Duration wait_left_;
+  io::Duration max_wait_;
   const Isolation isolation_;
-  bool waited_ = false;
+  std::optional<io::TimePoint> deadline_;  // from the first wait on
+  std::size_t repeated_ = 0;               // the work of the reads before the last one, in visits of a partition
   FetchResponse response_;
   Responder responder_;
   std::vector<PartitionReader::PartitionRead> reads_;
-  std::vector<FetchResponse::Partition*> partition_responses_;  // into response_, one for each of reads_
-  std::vector<std::size_t> batches_sent_;                       // a count for each of reads_
+  std::vector<Reading> readings_;    // one for each of reads_
+  std::size_t partition_count_ = 0;  // in response_
 };
 
 }  // namespace
 
 void handle_fetch(const Context& context, const Caller& caller, const FetchRequest& request, Responder responder) {
   const auto fresh_id = static_cast<std::int32_t>(1 + context.loop.random() % std::numeric_limits<std::int32_t>::max());
-  FetchSession::Begun begun = caller.fetch_session->begin(request, responder.version() >= FetchRequest::kByIdSince,
-                                                          fresh_id, context.session_partitions);
-  if (begun.error != KafkaError::kNone) return responder.send(FetchResponse{.error = begun.error});
-  if (!begun.topics) {
-    return std::make_shared<PendingFetch>(context, caller, request, std::move(responder))->read_available();
-  }
-  FetchRequest whole = request;
-  whole.topics = *std::move(begun.topics);
-  std::make_shared<PendingFetch>(context, caller, whole, std::move(responder))->read_available();
+  const KafkaError error = caller.fetch_session->begin(request, responder.version() >= FetchRequest::kByIdSince,
+                                                       fresh_id, context.session_partitions);
+  if (error != KafkaError::kNone) return responder.send(FetchResponse{.error = error});
+  // A request that leaves its session empty ends it, and reads nothing.
+  const bool ends_session = request.session_epoch > 0 && !caller.fetch_session->has_request();
+  if (ends_session) return responder.send(FetchResponse{});
+  std::make_shared<PendingFetch>(context, caller, request, std::move(responder))->start(caller, request);
 }
 
 }  // namespace walrus::kafka

@@ -64,6 +64,7 @@ Response outline_response(const Request& request) {
     auto& topic_response = response.topics.emplace_back();
     topic_response.name = topic.name;
     topic_response.id = topic.id;
+    topic_response.partitions.reserve(topic.partitions.size());
     for (const auto& partition : topic.partitions) topic_response.partitions.emplace_back().index = index_of(partition);
   }
   return response;

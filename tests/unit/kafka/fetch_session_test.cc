@@ -1,7 +1,9 @@
 #include "kafka/fetch_session.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -10,47 +12,140 @@
 namespace walrus::kafka {
 namespace {
 
+using testing::ElementsAre;
+using testing::IsEmpty;
+
 FetchRequest request_of(std::int32_t epoch, std::int32_t partitions) {
   FetchRequest request{.session = epoch == 0 ? 0 : 7, .session_epoch = epoch, .topics = {{.name = "logs"}}};
   for (std::int32_t index = 0; index < partitions; ++index) request.topics[0].partitions.push_back({.index = index});
   return request;
 }
 
-TEST(FetchSession, LetsEachPartitionComeFirstInTurn) {
-  FetchSession session;
-  const auto in_shard = std::make_shared<std::size_t>(0);
-  FetchRequest whole = request_of(0, 3);
-  (void)session.begin(whole, false, 7, in_shard);
+/// Stands in for the handler and the watches.
+class FetchSessionTest : public testing::Test {
+ protected:
+  /// Returns the indexes of the partitions that are to be read.
+  std::vector<std::int32_t> begin(const FetchRequest& request) {
+    EXPECT_EQ(session_.begin(request, false, 7, in_shard_), KafkaError::kNone);
+    return due();
+  }
+  std::vector<std::int32_t> due() {
+    response_ = outline_response<FetchResponse>(FetchRequest{.topics = session_.due_topics()});
+    std::vector<std::int32_t> indexes;
+    for (auto& topic : response_.topics) {
+      for (auto& partition : topic.partitions) {
+        indexes.push_back(partition.index);
+        partition.high_watermark = 0;
+      }
+    }
+    return indexes;
+  }
+  void end(bool caught_up) {
+    std::vector<metadata::PartitionPtr> partitions;
+    for (const auto& topic : response_.topics) {
+      for (const auto& partition : topic.partitions) {
+        const metadata::PartitionInfo info{.index = static_cast<std::uint32_t>(partition.index)};
+        partitions.push_back(caught_up ? std::make_shared<const metadata::PartitionInfo>(info) : nullptr);
+      }
+    }
+    session_.end(response_, partitions, [this](const metadata::PartitionPtr& partition, Offset, io::Task moved) {
+      auto watch = std::make_shared<io::Task>(std::move(moved));
+      watches_[partition->index] = watch;
+      return watch;
+    });
+  }
+  void move(std::uint32_t index) { (*watches_.at(index).lock())(); }
+
+  const std::shared_ptr<std::size_t> in_shard_ = std::make_shared<std::size_t>(0);
+  FetchSession session_;
+  FetchResponse response_;
+  std::map<std::uint32_t, std::weak_ptr<io::Task>> watches_;
+};
+
+TEST_F(FetchSessionTest, LetsEachPartitionComeFirstInTurn) {
   std::vector<std::int32_t> served;
-  for (std::int32_t epoch = 1; epoch <= 4; ++epoch) {
-    auto response = outline_response<FetchResponse>(whole);
-    response.topics[0].partitions[0].records.batches = {SharedBytes::copy_of("fills the response")};
-    served.push_back(response.topics[0].partitions[0].index);
-    session.end(response);
-    EXPECT_EQ(response.topics[0].partitions.size(), epoch == 1 ? 3U : 1U) << "the others have no news";
-    whole.topics = session.begin(request_of(epoch, 0), false, 8, in_shard).topics.value();
+  for (std::int32_t epoch = 0; epoch < 4; ++epoch) {
+    served.push_back(begin(request_of(epoch, epoch == 0 ? 3 : 0)).at(0));
+    response_.topics[0].partitions[0].records.batches = {SharedBytes::copy_of("fills the response")};
+    end(false);
+    EXPECT_EQ(response_.topics[0].partitions.size(), epoch == 0 ? 3U : 1U) << "the others have no news";
   }
   EXPECT_EQ(served, (std::vector{0, 1, 2, 0}));
 }
 
-TEST(FetchSession, IsNotBegunWithoutRoomAndGivesItsRoomBack) {
-  const auto in_shard = std::make_shared<std::size_t>(kMaxSessionPartitions - 3);
-  const auto session_id = [&](FetchSession& session) {
-    const FetchRequest request = request_of(0, 2);
-    EXPECT_EQ(session.begin(request, false, 7, in_shard).error, KafkaError::kNone);
-    auto response = outline_response<FetchResponse>(request);
-    session.end(response);
-    EXPECT_EQ(response.topics.at(0).partitions.size(), 2U);
-    return response.session;
-  };
-  FetchSession late;
+TEST_F(FetchSessionTest, ReadsOnlyThePartitionsThatHaveMoved) {
+  EXPECT_THAT(begin(request_of(0, 4)), ElementsAre(0, 1, 2, 3));
+  end(true);
+  move(2);
+  EXPECT_THAT(begin(request_of(1, 0)), ElementsAre(2));
+  int woken = 0;
+  session_.when_more_due([&] { ++woken; });
+  move(3);
+  move(0);
+  EXPECT_EQ(woken, 1);
+  EXPECT_THAT(due(), ElementsAre(2, 3, 0));
+  end(true);
+  EXPECT_THAT(begin(request_of(2, 0)), IsEmpty());
+}
+
+TEST_F(FetchSessionTest, SendsRecordsAgainUntilTheClientHasMovedPastThem) {
+  begin(request_of(0, 1));
+  response_.topics[0].partitions[0].high_watermark = 5;
+  end(true);
+  EXPECT_THAT(begin(request_of(1, 0)), ElementsAre(0));
+  response_.topics[0].partitions[0].high_watermark = 5;
+  end(true);
+  FetchRequest moved_on = request_of(2, 1);
+  moved_on.topics[0].partitions[0].offset = 5;
+  EXPECT_THAT(begin(moved_on), IsEmpty());
+  end(true);
+  EXPECT_THAT(begin(request_of(3, 1)), ElementsAre(0)) << "after a seek";
+}
+
+TEST_F(FetchSessionTest, ReadsAnIdlePartitionWithAnotherEpochAndDropsTheWatchOfAForgottenOne) {
+  begin(request_of(0, 3));
+  end(true);
+  EXPECT_THAT(begin(request_of(1, 0)), IsEmpty());
+  end(true);
+  FetchRequest request = request_of(2, 1);
+  request.topics[0].partitions[0].leader_epoch = 4;
+  request.forgotten = {{.name = "logs", .partitions = {2}}};
+  EXPECT_THAT(begin(request), ElementsAre(0));
+  EXPECT_TRUE(watches_.at(2).expired());
+  EXPECT_EQ(*in_shard_, 2U);
+}
+
+TEST_F(FetchSessionTest, ReadsIdlePartitionsNowAndThen) {
+  const io::TimePoint start;
+  begin(request_of(0, 2));
+  session_.check_idle(nullptr, start);
+  end(true);
+  begin(request_of(1, 0));
+  session_.check_idle(nullptr, start + kIdlePartitionCheck / 2);
+  EXPECT_THAT(due(), IsEmpty());
+  session_.check_idle(nullptr, start + kIdlePartitionCheck);
+  EXPECT_THAT(due(), ElementsAre(0, 1));
+}
+
+TEST_F(FetchSessionTest, ReadsAPartitionOnceThatTheFirstRequestNamesTwice) {
+  FetchRequest request = request_of(0, 2);
+  request.topics.push_back(request.topics[0]);
+  EXPECT_THAT(begin(request), ElementsAre(0, 1));
+}
+
+TEST_F(FetchSessionTest, IsNotBegunWithoutRoomAndGivesItsRoomBack) {
+  *in_shard_ = kMaxSessionPartitions - 3;
   {
     FetchSession early;
-    EXPECT_EQ(session_id(early), 7);
-    EXPECT_EQ(session_id(late), 0);
+    EXPECT_EQ(early.begin(request_of(0, 2), false, 7, in_shard_), KafkaError::kNone);
+    EXPECT_TRUE(early.has_request());
+    EXPECT_EQ(session_.begin(request_of(0, 2), false, 7, in_shard_), KafkaError::kNone);
+    EXPECT_FALSE(session_.has_request());
   }
-  EXPECT_EQ(*in_shard, kMaxSessionPartitions - 3);
-  EXPECT_EQ(session_id(late), 7);
+  EXPECT_EQ(*in_shard_, kMaxSessionPartitions - 3);
+  EXPECT_THAT(begin(request_of(0, 2)), ElementsAre(0, 1));
+  end(false);
+  EXPECT_EQ(response_.session, 7);
 }
 
 }  // namespace
