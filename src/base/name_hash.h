@@ -1,5 +1,5 @@
-// The hash of the name of a partition or group (FNV-1a 64 with a final mix). It chooses the shard, so it must be the
-// same on every node and in every version.
+// The hash of the name of a partition or group (FNV-1a 64 with a final mix). It chooses coordinators and is stored, so
+// it must be the same on every node and in every version.
 #pragma once
 
 #include <cstdint>

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/name_hash.h"
+#include "base/partition_name.h"
 #include "io/flow.h"
 #include "io/loop.h"
 
@@ -36,7 +36,7 @@ struct ShardDirectory {
   std::vector<Shard> shards;
 
   std::uint32_t shard_of(std::string_view name) const {
-    return shards.size() == 1 ? 0 : static_cast<std::uint32_t>(name_hash(name) % shards.size());
+    return shards.size() == 1 ? 0 : shard_of_name(name, static_cast<std::uint32_t>(shards.size()));
   }
 
   /// Runs `task(service)` on the loop of the shard, never before this returns.

@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 
 #include "base/assert.h"
@@ -12,23 +11,6 @@
 #include "metadata/state/mirrors/mirrors.h"
 
 namespace walrus::metadata {
-
-std::string partition_name(std::string_view topic, std::uint32_t index) {
-  std::string name(topic);
-  if (index > 0) name.append(1, '#').append(std::to_string(index));
-  return name;
-}
-
-std::optional<PartitionName> split_partition_name(std::string_view name) {
-  const auto mark = name.rfind('#');
-  if (mark == std::string_view::npos || mark == 0) return std::nullopt;
-  const std::string_view digits = name.substr(mark + 1);
-  std::uint32_t partition = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), partition);
-  const bool is_number = error == std::errc() && end == digits.data() + digits.size() && !digits.starts_with('0');
-  if (!is_number || partition >= limits::kMaxPartitions) return std::nullopt;
-  return PartitionName{.topic = name.substr(0, mark), .index = partition};
-}
 
 std::string not_a_topic(const PartitionInfo& partition) {
   return fmt::format("{} is a partition of {}: name the topic", partition.name, partition.topic->name);

@@ -20,6 +20,7 @@
 #include "base/ids.h"
 #include "base/limits.h"
 #include "base/partition_id.h"
+#include "base/partition_name.h"
 #include "base/principal.h"
 #include "base/producer.h"
 #include "metadata/state/cursors/cursors.h"
@@ -269,15 +270,10 @@ class View {
 
 using ViewPtr = std::shared_ptr<const View>;
 
-/// Partition 0 has the name of its topic; partition 3 of `logs` is `logs#3`.
-std::string partition_name(std::string_view topic, std::uint32_t index);
+using walrus::partition_name;
+using walrus::PartitionName;
+using walrus::split_partition_name;
 
-struct PartitionName {
-  std::string_view topic;
-  std::uint32_t index = 0;
-};
-/// The reverse of partition_name(). Nothing for a name that only a partition 0 can have.
-std::optional<PartitionName> split_partition_name(std::string_view name);
 inline std::optional<std::string_view> topic_of_partition_name(std::string_view name) {
   const auto parts = split_partition_name(name);
   return parts ? std::optional(parts->topic) : std::nullopt;

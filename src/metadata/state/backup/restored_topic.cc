@@ -74,6 +74,7 @@ Result<NewIds> create_partitions(Draft& draft, Version index, const std::string&
     return fail(ErrorCode::kRefused, "the cluster would have too many partitions");
   }
   NewIds ids;
+  SegmentsLed led;
   for (const Snapshot::Topic& from : content.topics()) {
     const auto number = static_cast<std::uint32_t>(ids.size());
     Snapshot one;
@@ -85,7 +86,7 @@ Result<NewIds> create_partitions(Draft& draft, Version index, const std::string&
     if (draft.find_partition(partition.name())) return fail(ErrorCode::kExists, "there is a topic " + partition.name());
     if (partition.segments().empty()) return fail(ErrorCode::kInvalidArgument, "a partition has no segment");
     Snapshot::Segment& last = *partition.mutable_segments()->rbegin();
-    WALRUS_ASSIGN(SegmentInfo open, first_segment(draft, index, std::max(1U, from.replicas_wanted())));
+    WALRUS_ASSIGN(SegmentInfo open, first_segment(draft, index, std::max(1U, from.replicas_wanted()), led));
     open.id = SegmentId(last.id());
     open.base = open.end = Offset(last.base());
     last.Clear();

@@ -271,11 +271,17 @@ Status fence_topic(Draft& draft, const FenceTopic& command) {
   return {};
 }
 
-Result<SegmentInfo> first_segment(const Draft& draft, Version index, std::uint32_t wanted) {
-  std::vector<NodeId> order = placement_order(draft.nodes(), least_loaded(draft.nodes(), draft.segments_led()));
+Result<SegmentInfo> first_segment(const Draft& draft, Version index, std::uint32_t wanted, SegmentsLed& led_in_topic) {
+  SegmentsLed load = draft.segments_led();
+  if (draft.level() >= kTopicSpreadLevel) {
+    for (const auto& [node, count] : led_in_topic) load[node] += count << 32;  // outweighs all other topics
+  }
+  std::vector<NodeId> order = placement_order(draft.nodes(), least_loaded(draft.nodes(), load));
   if (!order.empty()) std::ranges::rotate(order, order.end() - 1);  // the least loaded node itself leads
   spread_over_racks(draft.nodes(), order);
-  return new_segment(draft, index, SegmentId(0), Offset(0), std::move(order), wanted);
+  Result<SegmentInfo> segment = new_segment(draft, index, SegmentId(0), Offset(0), std::move(order), wanted);
+  if (segment) ++led_in_topic[segment->leader];
+  return segment;
 }
 
 Result<SegmentInfo> next_segment(const Draft& draft, Version index, const PartitionInfo& partition, Offset base,

@@ -77,9 +77,13 @@ Status put_topic(Draft& draft, Version index, TopicInfo changed, std::uint32_t c
   changed.effective = parse_configs(changed);
   const auto topic = std::make_shared<const TopicInfo>(std::move(changed));
   const std::uint64_t first_epoch = first_epoch_of(draft, topic->name);
+  SegmentsLed led;
+  for (std::uint32_t number = 0; before < count && number < before; ++number) {
+    ++led[draft.find_partition(*topic, number)->last().leader];
+  }
   // The nodes stay the same meanwhile, so only the first new partition can be refused, before anything has changed.
   for (std::uint32_t number = before; number < count; ++number) {
-    WALRUS_ASSIGN(SegmentInfo first, first_segment(draft, index, topic->replicas_wanted));
+    WALRUS_ASSIGN(SegmentInfo first, first_segment(draft, index, topic->replicas_wanted, led));
     const auto position = static_cast<int>(number - before);
     if (!topic->mirror.empty()) first.base = first.end = Offset(mirrored.starts(position));
     ++draft.segments_led_for_writing()[first.leader];
