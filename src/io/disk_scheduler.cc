@@ -219,6 +219,7 @@ void DiskScheduler::judge_speed(bool seems_fast, TimePoint now) {
 
 /// A disk whose rate is capped lets some writes through at once, however long the others wait.
 void DiskScheduler::on_wal_latency(Duration latency, TimePoint now) {
+  wal_pacer_.on_latency(latency);
   judge_speed(latency < kFastWalLatency && !is_saturated(now), now);
 }
 

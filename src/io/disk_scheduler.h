@@ -18,6 +18,7 @@
 #include "io/disk_rates.h"
 #include "io/disk_window.h"
 #include "io/loop.h"
+#include "io/wal_pacer.h"
 
 namespace walrus::io {
 
@@ -71,6 +72,7 @@ class DiskScheduler {
   void on_wal_write_ended(std::uint64_t bytes) { wal_bytes_.fetch_sub(bytes, std::memory_order_relaxed); }
   /// For each write of the log that has succeeded.
   void on_wal_latency(Duration latency, TimePoint now);
+  WalPacer& wal_pacer() { return wal_pacer_; }
 
   /// The cost of a piece in bytes of the window. A small request takes a volume as long as a quarter of a piece.
   std::uint64_t weight_of(DiskCost cost) const;
@@ -122,6 +124,7 @@ class DiskScheduler {
   std::atomic<Duration> fast_for_{};  // how much longer the disk may be in use without a sign of speed
   std::atomic<TimePoint> used_at_{};
   std::atomic<TimePoint> saturated_until_{};
+  WalPacer wal_pacer_{options_.operations_per_second};
 
   mutable std::mutex mutex_;  // guards the members below
   std::array<ClassQueue, kDiskClasses> queues_;

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "io/disk_scheduler.h"
 #include "storage/copy_backlog.h"
 #include "storage/record_batch.h"
 #include "storage/shard_store.h"
@@ -35,30 +36,33 @@ void require(bool holds, const char* what) {
   if (!holds) throw std::runtime_error(what);
 }
 
-/// A shard that leads `partitions` segments, whose batches have `records` records of 1 KiB.
-class Shard {
+/// A node that leads `partitions` segments, whose batches have `records` records of 1 KiB.
+class Node {
  public:
-  Shard(std::size_t partitions, std::size_t records, bool is_read) {
+  Node(std::size_t partitions, std::size_t records, bool is_read, std::uint32_t shards = 1) {
     if (!is_read) volume_.discard_content();
     storage::BatchBuilder builder;
     for (std::size_t i = 0; i < records; ++i) builder.add(std::string(1'024, 'x'), 1);
     batch_ = builder.finish(Offset(0));
-    store_ =
-        storage::open_shard_store(volume_, loop_, {"/node", 0, {.read_cache_bytes = limits::kReadCacheBytes}}).value();
-    store_->enable_wal_bypass();
+    const storage::EngineOptions engine{.read_cache_bytes = limits::kReadCacheBytes,
+                                        .scheduler = std::make_shared<io::DiskScheduler>()};
+    for (std::uint32_t shard = 0; shard < shards; ++shard) {
+      stores_.push_back(storage::open_shard_store(volume_, loop_, {"/node", shard, engine}).value());
+      stores_.back()->enable_wal_bypass();
+    }
     for (std::size_t i = 0; i < partitions; ++i) {
-      segments_.push_back(store_->open_segment({PartitionId(i + 1), SegmentId(0)}, Offset(0)).value());
+      segments_.push_back(stores_[i % shards]->open_segment({PartitionId(i + 1), SegmentId(0)}, Offset(0)).value());
       segments_.back()->expect_readers();
     }
     positions_.resize(partitions);
   }
 
-  /// Appends to the partitions in turn, in a burst each 10 ms.
-  std::uint64_t write_paced(std::uint64_t bytes_per_second, io::Duration time) {
+  /// Appends to the partitions in turn, in a burst after each `pause`.
+  std::uint64_t write_paced(std::uint64_t bytes_per_second, io::Duration time, io::Duration pause = 10ms) {
     std::uint64_t bytes = 0;
-    for (std::uint64_t burst = 1; burst <= static_cast<std::uint64_t>(time / 10ms); ++burst) {
-      while (bytes < bytes_per_second / 100 * burst) bytes += append(*segments_[next_++ % segments_.size()]);
-      world_.run_for(10ms);
+    for (std::uint64_t burst = 1; burst <= static_cast<std::uint64_t>(time / pause); ++burst) {
+      while (bytes < bytes_per_second / (1s / pause) * burst) bytes += append(*segments_[next_++ % segments_.size()]);
+      world_.run_for(pause);
     }
     return bytes;
   }
@@ -68,7 +72,7 @@ class Shard {
     const std::uint64_t records = storage::parse_batch_header(batch_)->records;
     std::uint64_t bytes = 0;
     for (const io::TimePoint end = world_.now() + time; world_.now() < end; world_.run_for(200us)) {
-      if (!store_->writable()) continue;
+      if (!stores_.front()->writable()) continue;
       for (storage::Segment* const segment : segments_) {
         while (segment->end() - segment->durable_end() < batches * records) bytes += append(*segment);
       }
@@ -110,7 +114,7 @@ class Shard {
     volume_.drop_cache();
   }
 
-  /// `load` returns its bytes. What the shard writes within a second after it counts, too.
+  /// `load` returns its bytes. What the node writes within a second after it counts, too.
   DeviceCosts count(const std::function<std::uint64_t()>& load) {
     world_.run_for(1s);
     const auto before = volume_.counts();
@@ -134,7 +138,7 @@ class Shard {
   io::SimLoop& loop_ = world_.make_loop("shard");
   MemoryDisk content_;
   testing_fakes::SimVolume volume_{world_, content_};
-  std::unique_ptr<storage::ShardStore> store_;
+  std::vector<std::unique_ptr<storage::ShardStore>> stores_;
   std::vector<storage::Segment*> segments_;
   std::vector<Offset> positions_;
   std::size_t next_ = 0;
@@ -143,41 +147,49 @@ class Shard {
 
 /// Each load of writes first runs until the WAL reuses its files.
 DeviceCosts paced_writes(std::size_t partitions, std::size_t records, std::uint64_t rate, io::Duration time) {
-  Shard shard(partitions, records, false);
-  shard.write_paced(rate, time);
-  return shard.count([&] { return shard.write_paced(rate, time); });
+  Node node(partitions, records, false);
+  node.write_paced(rate, time);
+  return node.count([&] { return node.write_paced(rate, time); });
 }
 
 DeviceCosts writes_at_full_speed(std::size_t records, std::uint64_t batches_in_flight) {
-  Shard shard(12, records, false);
-  shard.write_paced(30 * kMb, 8s);
-  return shard.count([&] { return shard.write_at_full_speed(batches_in_flight, 5s); });
+  Node node(12, records, false);
+  node.write_paced(30 * kMb, 8s);
+  return node.count([&] { return node.write_at_full_speed(batches_in_flight, 5s); });
+}
+
+/// As on one of three nodes: 300 requests a second, each with a record for a third of the partitions.
+DeviceCosts small_batches(std::uint32_t shards) {
+  Node node(99, 1, false, shards);
+  node.write_paced(30 * kMb, shards * 7s);
+  node.write_paced(11 * kMb, 1s, 3333us);
+  return node.count([&] { return node.write_paced(11 * kMb, 8s, 3333us); });
 }
 
 DeviceCosts lagging_reader() {
-  Shard shard(12, 15, true);
-  shard.write_paced(30 * kMb, 8s);
-  shard.read_to_end();
-  return shard.count([&] {
+  Node node(12, 15, true);
+  node.write_paced(30 * kMb, 8s);
+  node.read_to_end();
+  return node.count([&] {
     std::uint64_t bytes = 0;
     for (int poll = 0; poll < 6; ++poll) {
-      shard.write_paced(20 * kMb, 500ms);
-      bytes += shard.read_to_end();
+      node.write_paced(20 * kMb, 500ms);
+      bytes += node.read_to_end();
     }
     return bytes;
   });
 }
 
 DeviceCosts backlog() {
-  Shard shard(4, 15, true);
-  shard.write_paced(20 * kMb, 3s);
-  shard.flush_and_drop_cache();
-  return shard.count([&] { return shard.read_to_end(); });
+  Node node(4, 15, true);
+  node.write_paced(20 * kMb, 3s);
+  node.flush_and_drop_cache();
+  return node.count([&] { return node.read_to_end(); });
 }
 
 DeviceCosts copy_of_a_segment() {
-  Shard shard(1, 15, false);
-  return shard.count([&] { return shard.copy(100 * kMb); });
+  Node node(1, 15, false);
+  return node.count([&] { return node.copy(100 * kMb); });
 }
 
 const std::vector<std::pair<std::string, std::function<DeviceCosts()>>> kLoads = {
@@ -185,6 +197,8 @@ const std::vector<std::pair<std::string, std::function<DeviceCosts()>>> kLoads =
     {"16k-batches-full-speed", [] { return writes_at_full_speed(15, 10); }},
     {"900k-batches-full-speed", [] { return writes_at_full_speed(880, 1); }},
     {"1000-partitions-10-mb-s", [] { return paced_writes(1'000, 1, 10 * kMb, 60s); }},
+    {"11-mb-s-on-1-shard", [] { return small_batches(1); }},
+    {"11-mb-s-on-8-shards", [] { return small_batches(8); }},
     {"writer-and-late-reader", lagging_reader},
     {"backlog", backlog},
     {"copy-of-a-segment", copy_of_a_segment},

@@ -34,6 +34,7 @@ WalWriter::WalWriter(io::Disk& disk, io::Loop& loop, const std::string& node, st
       witness_(disk, loop, layout::shard_witness(node, shard), files_, options.sync.always()),
       pending_(options_),
       window_(options_),
+      turn_(loop, options, [this] { post_start(); }),
       stalled_(loop, window_, [this](const WalGroupPtr& group) { write(group); }),
       syncs_(loop, window_, [this] { on_sync_round(); }),
       hang_(
@@ -209,7 +210,8 @@ void WalWriter::post_start() {
 
 /// Starts the writes that can start, then runs the tasks that wait for writable(), or for the end of all writes.
 void WalWriter::start_writes() {
-  while (!stalled_.error() && window_.may_start(pending_.bytes()) && !pending_.empty() && start_write()) {
+  while (!stalled_.error() && window_.may_start(pending_.bytes()) && !pending_.empty()) {
+    if (!turn_.take(pending_.bytes()) || !start_write()) break;
   }
   if ((phase_ != Phase::kOpen || files_.disk_fails()) && waits_for_file_ && window_.empty()) fail_pending();
   if (pending_.empty() && window_.empty()) {

@@ -4,7 +4,8 @@
 // one turn joins) a write starts, if the limit of writes in flight allows. It takes what is queued, up to
 // wal_max_write_bytes, as one group. Small writes have a lower limit: a device that is given many at once takes longer
 // for each, and they could have been one write. When the write and all before it are done, the listener gets
-// on_durable(), and the next write starts. So group commit needs no timer. Where LoopWrites says so, and the disk is
+// on_durable(), and the next write starts. So group commit needs no timer, unless several logs share a
+// disk with few operations (write_turn.h). Where LoopWrites says so, and the disk is
 // fast, a small group is written on the loop's own thread (io::File::async_write_alone()). After the last write
 // idle_watch.h takes over.
 //
@@ -49,6 +50,7 @@
 #include "storage/wal/wal_files.h"
 #include "storage/wal/wal_group.h"
 #include "storage/wal/witness_writer.h"
+#include "storage/wal/write_turn.h"
 #include "storage/wal/write_window.h"
 
 namespace walrus::storage {
@@ -160,6 +162,7 @@ class WalWriter {
   PendingEntries pending_;
   GroupChain chain_;
   WriteWindow window_;
+  WriteTurn turn_;
   StalledWrites stalled_;
   SyncRounds syncs_;
   HangWatch hang_;
