@@ -21,6 +21,8 @@ struct OpenSegment {
   Offset end;
   std::uint64_t bytes = 0;
   std::map<std::string, std::uint64_t> leases = {};  ///< records on lease, by work queue
+
+  friend bool operator==(const OpenSegment&, const OpenSegment&) = default;
 };
 
 struct ShardSample {

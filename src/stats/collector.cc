@@ -23,6 +23,9 @@ constexpr auto kLookedTime = std::chrono::minutes(2);
 /// of the loop's time.
 constexpr std::size_t kFewEntries = 50'000;
 constexpr auto kRestPerEntry = std::chrono::microseconds(25);
+/// While nothing changes they are measured all the same after this long, since ages that were read meanwhile decide
+/// which groups are reported.
+constexpr auto kUnchangedRest = std::chrono::minutes(2);
 
 }  // namespace
 
@@ -58,13 +61,16 @@ io::Flow<> Collector::sample_all() {
       limit = sources_.loop.after(kSampleTime, done);
       sample_loops(done);
     });
-    if (!measures) break;
+    const metadata::ViewPtr view = sources_.metadata.view();
+    if (!measures || (!led_.has_changed(*view) && sources_.loop.now() < measured_at_ + kUnchangedRest)) break;
+    measured_at_ = sources_.loop.now();
     const bool asked_about_idle = !led_figures_.unknown.empty();
-    led_figures_ = co_await led_.measure(sources_.loop, sources_.metadata.view());
+    led_figures_ = co_await led_.measure(sources_.loop, view);
     if (asked_about_idle || led_figures_.unknown.empty()) break;
   }
   if (measures) {
-    if (co_await ages_.look_up()) led_.update_ages(led_figures_);
+    co_await ages_.look_up();
+    led_.update_ages(led_figures_);
     if (led_figures_.entries > kFewEntries) next_measure_ = sources_.loop.now() + kRestPerEntry * led_figures_.entries;
   }
   sampled_at_ = sources_.loop.now();

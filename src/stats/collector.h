@@ -90,6 +90,7 @@ class Collector {
   io::TimePoint node_asked_at_{};
   io::TimePoint sampled_at_{};
   io::TimePoint looked_at_{};
+  io::TimePoint measured_at_{};
   io::TimePoint next_measure_{};
   io::TimePoint ticked_at_;
   io::Timer tick_;

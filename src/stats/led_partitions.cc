@@ -72,6 +72,18 @@ bool is_in_use(std::string_view name, const metadata::GroupInfo& group, const me
   return name != metadata::kSharedGroup || group.offset > partition.start();
 }
 
+void LedPartitions::note(broker::OpenSegment segment) {
+  const auto [known, is_new] = open_.try_emplace(segment.partition);
+  if (is_new || known->second != segment) measured_.reset();
+  known->second = std::move(segment);
+}
+
+/// The version of the view says less: it also grows with barriers and transactions.
+bool LedPartitions::has_changed(const metadata::View& view) const {
+  const auto is_same = [](const auto& one, const auto& other) { return &one == &other; };
+  return !measured_ || !std::ranges::equal(view.stripes(), measured_->stripes(), is_same);
+}
+
 const broker::OpenSegment* LedPartitions::open_segment(const metadata::PartitionInfo& partition) const {
   const auto found = open_.find(partition.id);
   return found != open_.end() && found->second.segment == partition.last().id ? &found->second : nullptr;
@@ -93,10 +105,10 @@ bool LedPartitions::add_age(GroupFigures& row, const metadata::PartitionInfo& pa
                             bool has_readers) {
   if (aged_ >= (has_readers ? kMaxAgedPositions : kMaxAgedPositions / 2)) return false;
   ++aged_;
-  lagging_[group_key(row.topic(), row.name(), row.kind())].push_back(partition.id);
   const Offset first = std::max({position, partition.start(), partition.readable_start()});
-  row.set_lag_seconds(
-      std::max(row.lag_seconds(), ages_.seconds(partition, group_key({}, row.name(), row.kind()), first)));
+  RecordAges::Known& known = ages_.ask(partition, group_key({}, row.name(), row.kind()), first);
+  lagging_[group_key(row.topic(), row.name(), row.kind())].push_back(&known);
+  row.set_lag_seconds(std::max(row.lag_seconds(), ages_.seconds(known)));
   return true;
 }
 
@@ -217,6 +229,7 @@ io::Flow<LedPartitions::Figures> LedPartitions::measure(io::Loop& loop, metadata
     const metadata::PartitionPtr partition = view->find_partition(entry.first);
     return !partition || partition->last().id > entry.second.segment;
   });
+  measured_ = view;
   lagging_.clear();
   aged_ = 0;
   Sums sums;
@@ -233,6 +246,7 @@ io::Flow<LedPartitions::Figures> LedPartitions::measure(io::Loop& loop, metadata
     sums.groups.add(std::move(rows.extract(rows.begin()).mapped()));
     return 1;
   });
+  ages_.forget_unasked();
   co_return finish(std::move(sums));
 }
 
@@ -253,12 +267,12 @@ void LedPartitions::update_ages(Figures& figures) {
   for (GroupFigures& group : figures.groups) {
     const auto lagging = lagging_.find(group_key(group.topic(), group.name(), group.kind()));
     if (lagging == lagging_.end()) continue;
-    const std::string key = group_key({}, group.name(), group.kind());
     double seconds = 0;
-    for (const PartitionId partition : lagging->second) seconds = std::max(seconds, ages_.seconds(partition, key));
+    for (RecordAges::Known* known : lagging->second) seconds = std::max(seconds, ages_.seconds(*known));
     group.set_lag_seconds(seconds);
   }
-  std::ranges::sort(figures.groups, lags_more);
+  // All ages grow alike, so the order seldom changes.
+  if (!std::ranges::is_sorted(figures.groups, lags_more)) std::ranges::sort(figures.groups, lags_more);
 }
 
 }  // namespace walrus::stats

@@ -53,15 +53,18 @@ class LedPartitions {
 
   LedPartitions(NodeId self, RecordAges& ages) : self_(self), ages_(ages) {}
 
-  void note(broker::OpenSegment segment) { open_[segment.partition] = std::move(segment); }
+  void note(broker::OpenSegment segment);
   void add_dead_letters(const std::string& topic, const std::string& queue, DeadLetterCount count) {
     DeadLetterCount& sum = dead_letters_[group_key(topic, queue, GroupFigures::QUEUE)];
     sum.all += count.all;
     sum.dropped += count.dropped;
+    measured_.reset();
   }
+  /// False if measure() would find the same as last time, apart from the ages.
+  bool has_changed(const metadata::View& view) const;
   /// Measures in steps. Only one call may run at a time.
   io::Flow<Figures> measure(io::Loop& loop, metadata::ViewPtr view);
-  /// Gives the figures of the last measure() the ages that have been read since.
+  /// Brings the ages in the figures of the last measure() up to date.
   void update_ages(Figures& figures);
 
  private:
@@ -107,10 +110,11 @@ class LedPartitions {
 
   const NodeId self_;
   RecordAges& ages_;
+  metadata::ViewPtr measured_;  // of the last measure(); null once the shards have reported a change
   std::unordered_map<PartitionId, broker::OpenSegment> open_;
   std::map<std::string, DeadLetterCount> dead_letters_;  // by group_key()
   // By group_key(): the partitions in which the last measure() found a lag.
-  std::map<std::string, std::vector<PartitionId>> lagging_;
+  std::unordered_map<std::string, std::vector<RecordAges::Known*>> lagging_;
   std::size_t aged_ = 0;  // partitions in lagging_
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <memory>
 #include <vector>
 
@@ -31,16 +32,16 @@ std::int64_t timestamp_at(const SharedBytes& batch, Offset offset) {
 
 }  // namespace
 
-double RecordAges::seconds(const metadata::PartitionInfo& partition, const std::string& group, Offset first_unread) {
+RecordAges::Known& RecordAges::ask(const metadata::PartitionInfo& partition, const std::string& group,
+                                   Offset first_unread) {
   Known& known = known_[{partition.id, group}];
   known.partition = partition.name;
   if (std::exchange(known.wanted, first_unread) != first_unread) known.searched = first_unread;
-  known.asked_in = round_;
-  return seconds(partition.id, group);
+  known.was_asked = true;
+  return known;
 }
 
-double RecordAges::seconds(PartitionId partition, const std::string& group) {
-  Known& known = known_[{partition, group}];
+double RecordAges::seconds(Known& known) const {
   if (known.read == known.wanted) known.seconds = age_of(known.timestamp_ms);
   return known.seconds;
 }
@@ -86,16 +87,22 @@ io::Flow<RecordAges::Parts> RecordAges::read_next(const std::vector<Known*>& gro
   });
 }
 
-io::Flow<bool> RecordAges::look_up() {
-  std::erase_if(known_, [this](const auto& entry) { return entry.second.asked_in != round_; });
+void RecordAges::forget_unasked() {
+  for (auto entry = known_.begin(); entry != known_.end();) {
+    entry = std::exchange(entry->second.was_asked, false) ? std::next(entry) : known_.erase(entry);
+  }
+}
+
+io::Flow<> RecordAges::look_up() {
   ++round_;
   std::vector<Known*> missing;
   for (auto& [key, known] : known_) {
     if (known.read != known.wanted) missing.push_back(&known);
   }
-  if (missing.empty()) co_return false;
-  std::ranges::sort(missing, {}, &Known::read_in);
-  missing.resize(std::min(missing.size(), kMaxAgeReads));
+  if (missing.empty()) co_return;
+  const std::size_t count = std::min(missing.size(), kMaxAgeReads);
+  std::ranges::partial_sort(missing, missing.begin() + static_cast<std::ptrdiff_t>(count), {}, &Known::read_in);
+  missing.resize(count);
   Parts parts = co_await read_next(missing, Isolation::kReadCommitted);
   std::vector<Known*> held_back;
   for (std::size_t i = 0; i < missing.size(); ++i) {
@@ -105,14 +112,13 @@ io::Flow<bool> RecordAges::look_up() {
       held_back.push_back(missing[i]);
     }
   }
-  if (held_back.empty()) co_return !parts.empty();
+  if (held_back.empty()) co_return;
   // These timestamps are not kept, since the transaction may abort.
   parts = co_await read_next(held_back, Isolation::kReadUncommitted);
   for (std::size_t i = 0; i < parts.size(); ++i) {
     if (!parts[i] || parts[i]->batches.empty()) continue;
     held_back[i]->seconds = age_of(timestamp_at(parts[i]->batches.front(), held_back[i]->searched));
   }
-  co_return true;
 }
 
 }  // namespace walrus::stats

@@ -22,15 +22,7 @@ class RecordAges {
  public:
   RecordAges(io::Loop& loop, broker::PartitionReader& reader) : loop_(loop), reader_(reader) {}
 
-  /// The age of the record at `first_unread`; 0 while unknown. `group` is any name that is unique in the partition.
-  double seconds(const metadata::PartitionInfo& partition, const std::string& group, Offset first_unread);
-  /// The age of the record that the overload above last asked about for this group.
-  double seconds(PartitionId partition, const std::string& group);
-  /// Reads the records that seconds() has missed since the last call, and forgets the groups that it was not asked
-  /// about. True when something was learned. It waits for a short time only.
-  io::Flow<bool> look_up();
-
- private:
+  /// What is known of a group in a partition.
   struct Known {
     std::string partition;
     Offset wanted;
@@ -39,10 +31,21 @@ class RecordAges {
     std::optional<Offset> read = {};  // the record whose timestamp is known
     std::int64_t timestamp_ms = 0;
     double seconds = 0;
-    std::uint64_t asked_in = 0;  // the last round in which seconds() asked
-    std::uint64_t read_in = 0;
+    bool was_asked = false;     // since forget_unasked()
+    std::uint64_t read_in = 0;  // the last round of look_up() that has read it
   };
 
+  /// Asks for the age of the record at `first_unread`. `group` is any name that is unique in the partition. The result
+  /// is valid until forget_unasked() drops it.
+  Known& ask(const metadata::PartitionInfo& partition, const std::string& group, Offset first_unread);
+  /// 0 while unknown.
+  double seconds(Known& known) const;
+  /// Forgets the groups that ask() was not asked about since the last call. REQUIRES: no look_up() is in flight.
+  void forget_unasked();
+  /// Reads records whose age is not known yet. It waits for a short time only.
+  io::Flow<> look_up();
+
+ private:
   using Parts = std::vector<Result<broker::PartitionReader::Part>>;
 
   /// Reads the next batches of each group. Returns no parts if the reads take too long.

@@ -20,6 +20,8 @@ namespace {
 
 constexpr auto kMinExpiryRest = std::chrono::seconds(1);
 constexpr auto kExpiryRestPerEntry = std::chrono::microseconds(50);
+/// The rest is this many times as long if that stays below a thousandth of the retention times.
+constexpr int kLongestRestFactor = 10;
 
 void log_expired_groups(const metadata::View& view, const metadata::Command& command) {
   for (const auto& change : command.commit_offsets().changes()) {
@@ -57,7 +59,10 @@ io::Flow<> expire_abandoned(io::Loop& loop, metadata::MetadataClient& metadata, 
     co_await io::delay(loop, metadata::kScanPause);
     paused_at = entries;
   }
-  co_await io::delay(loop, std::max<io::Duration>(kMinExpiryRest, kExpiryRestPerEntry * entries));
+  const io::Duration shortest = kExpiryRestPerEntry * entries;
+  const auto harmless = std::min({retention.offsets, retention.share_groups, retention.transactional_ids}) / 1'000;
+  const bool is_long = harmless > std::chrono::ceil<std::chrono::milliseconds>(kLongestRestFactor * shortest);
+  co_await io::delay(loop, std::max<io::Duration>(kMinExpiryRest, is_long ? kLongestRestFactor * shortest : shortest));
 }
 
 }  // namespace walrus::controller
