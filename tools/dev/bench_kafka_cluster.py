@@ -6,20 +6,28 @@ import pathlib
 import statistics
 import subprocess
 import sys
+import time
 from collections.abc import Sequence
 
 from bench_nodes import WalrusNode, kafka_nodes, proc_sum, processor_seconds, walrus_nodes
+from bench_raw_reader import read_topic
 from bench_servers import Panel, Programs, Server, Trouble, draw
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2] / "bench/kafka/Load.java"
 NODES = {"three-nodes": 3, "java-consume": 1}  # by the name for --only
 RATES = (2_000, 20_000)
+RAW_READS = "reads by a client that only counts records"
+RAW_PASSES = 5
 PERCENTILES = ("p50", "p90", "p99", "p99.9")
 COLUMNS = {"p50": "p50, ms", "p99": "p99, ms", "p99.9": "p99.9, ms", "processor": "processor, s/GB",
            "client": "the client's, s/GB", "written": "bytes written for each stored", "memory": "peak memory, MiB"}
 
 Figures = dict[str, float]
 Results = dict[str, dict[str, list[Figures]]]  # by workload and server
+
+
+def kafka_port(nodes: Sequence[Server]) -> int:
+    return nodes[0].kafka_port if isinstance(nodes[0], WalrusNode) else nodes[0].port
 
 
 class JavaClient:
@@ -33,10 +41,9 @@ class JavaClient:
 
     def run(self, nodes: Sequence[Server], command: str, topic: str, *numbers: int) -> Figures:
         assert self.process.stdin and self.process.stdout
-        port = nodes[0].kafka_port if isinstance(nodes[0], WalrusNode) else nodes[0].port
         processor, written = processor_seconds(nodes), proc_sum(nodes, "io", "write_bytes")
         client = processor_seconds([self.process])
-        print(command, f"127.0.0.1:{port}", topic, *numbers, file=self.process.stdin, flush=True)
+        print(command, f"127.0.0.1:{kafka_port(nodes)}", topic, *numbers, file=self.process.stdin, flush=True)
         line = self.process.stdout.readline()
         if not line:
             raise Trouble(f"the Java client has failed at `{command}`")
@@ -48,6 +55,15 @@ class JavaClient:
             figures["written"] = (proc_sum(nodes, "io", "write_bytes") - written) / (numbers[0] * 1024 * len(nodes))
             os.sync()  # what Kafka has left in the page cache must not slow the next measurement down
         return figures | {"memory": proc_sum(nodes, "status", "VmHWM") / 1024}
+
+
+def raw_reads(nodes: Sequence[Server], topic: str) -> Figures:
+    """The Java client's work for each record takes a core, and hides what the servers can do."""
+    processor, client = processor_seconds(nodes), time.process_time()
+    records, seconds = read_topic(kafka_port(nodes), topic, RAW_PASSES)
+    gigabytes = records * 1024 / 1e9
+    return {"rate": records / seconds, "processor": (processor_seconds(nodes) - processor) / gigabytes,
+            "client": (time.process_time() - client) / gigabytes, "memory": proc_sum(nodes, "status", "VmHWM") / 1024}
 
 
 def paced_title(rate: int) -> str:
@@ -64,7 +80,12 @@ def one_round(client: JavaClient, nodes: Sequence[Server], topic: str, records: 
                       **{paced_title(rate): ("paced", [rate * records // 100_000, rate]) for rate in RATES},
                       "offset commits, one group": ("commit", [records // 1000, 1]),
                       "offset commits, 64 groups": ("commit", [records // 2000, 64])}
-    return {title: client.run(nodes, command, topic, *numbers) for title, (command, numbers) in workloads.items()}
+    results = {}
+    for title, (command, numbers) in workloads.items():
+        results[title] = client.run(nodes, command, topic, *numbers)
+        if title == "second read":
+            results[RAW_READS] = raw_reads(nodes, topic)
+    return results
 
 
 def median(rounds: list[Figures], name: str) -> float:
