@@ -18,13 +18,17 @@ Message make_message(std::uint16_t type, const Header& header, SharedBytes body 
   return message;
 }
 
-/// The header of a message that must be of kind `type`; kCorrupt otherwise or when it does not parse.
+/// Parses the header of a message that must be of kind `type`; kCorrupt otherwise or when it does not parse.
+template <class Header>
+Status parse_header_into(const Message& message, std::uint16_t type, Header& header) {
+  if (message.type == type && header.ParseFromString(message.header)) return {};
+  return fail(ErrorCode::kCorrupt, "unexpected or malformed message of type " + std::to_string(message.type));
+}
+
 template <class Header>
 Result<Header> parse_header(const Message& message, std::uint16_t type) {
   Header header;
-  if (message.type != type || !header.ParseFromString(message.header)) {
-    return fail(ErrorCode::kCorrupt, "unexpected or malformed message of type " + std::to_string(message.type));
-  }
+  WALRUS_TRY(parse_header_into(message, type, header));
   return header;
 }
 

@@ -59,8 +59,14 @@ void ProducerTable::note(const ProducerStamp& stamp, std::uint32_t records, Offs
   Producers& producers = is_kafka_producer(stamp.id) ? kafka_ : registered_;
   const auto [at, fresh] = producers.by_id.try_emplace(stamp.id);
   Producer& producer = at->second;
-  if (!fresh) producers.by_last_batch.erase(producer.last().first);
-  producers.by_last_batch.emplace_hint(producers.by_last_batch.end(), first, stamp.id);
+  auto& by_last_batch = producers.by_last_batch;
+  if (auto entry = fresh ? decltype(by_last_batch.extract(first))() : by_last_batch.extract(producer.last().first)) {
+    entry.key() = first;  // which saves an allocation
+    entry.mapped() = stamp.id;
+    by_last_batch.insert(by_last_batch.end(), std::move(entry));
+  } else {
+    by_last_batch.emplace_hint(by_last_batch.end(), first, stamp.id);
+  }
   if (fresh || producer.epoch != stamp.epoch) producer = {.epoch = stamp.epoch, .registered = registered};
   producer.ring[producer.written % producer.ring.size()] = {
       .sequence = stamp.sequence, .records = records, .first = first};

@@ -4,8 +4,7 @@
 
 namespace walrus::replication {
 
-Result<storage::Batches> split_batches(const SharedBytes& body) {
-  storage::Batches batches;
+Result<storage::Batches> split_batches(const SharedBytes& body, storage::Batches batches) {
   for (std::size_t position = 0; position < body.size();) {
     WALRUS_ASSIGN(const auto header, storage::parse_batch_header(body.view().substr(position)));
     if (header.size > body.size() - position) return fail(ErrorCode::kCorrupt, "a batch in a message is cut off");
@@ -17,7 +16,7 @@ Result<storage::Batches> split_batches(const SharedBytes& body) {
   return batches;
 }
 
-SharedBytes join_batches(const storage::Batches& batches) {
+SharedBytes join_batches(std::span<const SharedBytes> batches) {
   if (batches.empty()) return {};
   if (batches.size() == 1) return batches.front();
   const std::size_t bytes = total_size(batches);

@@ -1,5 +1,7 @@
 #include "replication/bundles.h"
 
+#include <google/protobuf/arena.h>
+
 #include <string>
 #include <utility>
 #include <vector>
@@ -43,13 +45,41 @@ Result<Header> header_of(const Result<io::Message>& reply, std::uint16_t type) {
   return header;
 }
 
-void complete_parts(const Result<io::Message>& reply, std::vector<ReplicateDone>& parts) {
-  auto header = header_of<peer::BundleReply>(reply, peer::BUNDLE_REPLY);
-  if (header && std::cmp_not_equal(header->parts_size(), parts.size())) {
-    header = fail(ErrorCode::kUnavailable, "the response to a bundle has another number of parts");
+/// The header of a bundle or of its reply. Its many parts share one block of memory.
+template <class Header>
+class ManyParts {
+ public:
+  Header& operator*() const { return *header_; }
+  Header* operator->() const { return header_; }
+  Status parse(const io::Message& message, std::uint16_t type) {
+    return io::parse_header_into(message, type, *header_);
   }
+
+ private:
+  static google::protobuf::ArenaOptions arena_options() {
+    google::protobuf::ArenaOptions options;
+    options.start_block_size = 4 * limits::kKiB;
+    return options;
+  }
+
+  google::protobuf::Arena arena_{arena_options()};
+  Header* const header_ = google::protobuf::Arena::CreateMessage<Header>(&arena_);
+};
+
+Status parse_reply(const Result<io::Message>& reply, std::size_t parts, ManyParts<peer::BundleReply>& header) {
+  if (!reply) return fail(reply.error());
+  if (const Status parsed = header.parse(*reply, peer::BUNDLE_REPLY); !parsed) {
+    return fail(ErrorCode::kUnavailable, parsed.error().detail);
+  }
+  if (std::cmp_equal(header->parts_size(), parts)) return {};
+  return fail(ErrorCode::kUnavailable, "the response to a bundle has another number of parts");
+}
+
+void complete_parts(const Result<io::Message>& reply, std::vector<ReplicateDone>& parts) {
+  ManyParts<peer::BundleReply> header;
+  const Status parsed = parse_reply(reply, parts.size(), header);
   for (int index = 0; ReplicateDone & done : parts) {
-    done(header ? decode(header->parts(index++)) : fail(header.error()));
+    done(parsed ? decode(header->parts(index++)) : fail(parsed.error()));
   }
 }
 
@@ -59,6 +89,7 @@ struct Bundler::Bundle {
   peer::Bundle header;
   std::string body;
   std::vector<ReplicateDone> done;
+  std::size_t last_parts = 0;  // of the bundle before
 };
 
 Bundler::Bundler(io::Loop& loop, io::Transport& transport) : loop_(loop), transport_(transport) {}
@@ -66,10 +97,13 @@ Bundler::~Bundler() = default;
 
 bool Bundler::takes(std::size_t body_bytes) const { return enabled_ && body_bytes > 0 && body_bytes <= kMaxPartBytes; }
 
-void Bundler::add(NodeId to, const peer::Replicate& request, const storage::Batches& batches, ReplicateDone done) {
+void Bundler::add(NodeId to, const peer::Replicate& request, std::span<const SharedBytes> batches, ReplicateDone done) {
   std::unique_ptr<Bundle>& bundle = bundles_[to];
   if (!bundle) bundle = std::make_unique<Bundle>();
-  if (bundle->done.empty()) loop_.post(guard_.wrap([this, to] { flush(to); }));
+  if (bundle->done.empty()) {
+    loop_.post(guard_.wrap([this, to] { flush(to); }));
+    bundle->done.reserve(bundle->last_parts);
+  }
   *bundle->header.add_parts() = request;
   bundle->header.add_sizes(static_cast<std::uint32_t>(total_size(batches)));
   for (const SharedBytes& batch : batches) bundle->body.append(batch.view());
@@ -81,6 +115,7 @@ void Bundler::flush(NodeId to) {
   const auto found = bundles_.find(to);
   if (found == bundles_.end() || found->second->done.empty()) return;
   Bundle& bundle = *found->second;
+  bundle.last_parts = bundle.done.size();
   SharedBytes body = SharedBytes::copy_of(bundle.body);
   if (bundle.done.size() == 1) {
     transport_.call(to, io::make_message(peer::REPLICATE, bundle.header.parts(0), std::move(body)),
@@ -97,8 +132,8 @@ void Bundler::flush(NodeId to) {
 }
 
 void answer_bundle(const io::Message& message, io::Reply reply, const ReplicatePart& replicate) {
-  const auto bundle = io::parse_header<peer::Bundle>(message, peer::BUNDLE);
-  if (!bundle) return reply(fail(bundle.error()));
+  ManyParts<peer::Bundle> bundle;
+  if (const Status parsed = bundle.parse(message, peer::BUNDLE); !parsed) return reply(fail(parsed.error()));
   const int count = bundle->parts_size();
   std::uint64_t bytes = 0;
   for (const std::uint32_t size : bundle->sizes()) bytes += size;
@@ -108,7 +143,7 @@ void answer_bundle(const io::Message& message, io::Reply reply, const ReplicateP
   struct Answer {
     io::Reply reply;
     int missing;
-    peer::BundleReply header = {};
+    ManyParts<peer::BundleReply> header = {};
   };
   const auto answer = std::make_shared<Answer>(std::move(reply), count);
   std::string_view rest = message.body.view();
@@ -117,14 +152,14 @@ void answer_bundle(const io::Message& message, io::Reply reply, const ReplicateP
     const SharedBytes body = SharedBytes::copy_of(rest.substr(0, bundle->sizes(index)));
     rest.remove_prefix(body.size());
     replicate(bundle->parts(index), body,
-              [answer, part = answer->header.add_parts()](const Result<ReplicateResponse>& response) {
+              [answer, part = answer->header->add_parts()](const Result<ReplicateResponse>& response) {
                 if (response) {
                   encode(*response, *part);
                 } else {
                   part->set_error(static_cast<std::uint32_t>(response.error().code));
                   part->set_detail(response.error().detail);
                 }
-                if (--answer->missing == 0) answer->reply(io::make_message(peer::BUNDLE_REPLY, answer->header));
+                if (--answer->missing == 0) answer->reply(io::make_message(peer::BUNDLE_REPLY, *answer->header));
               });
   }
 }

@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <span>
 
 #include "io/callback_guard.h"
 #include "io/transport.h"
@@ -34,7 +35,7 @@ class Bundler {
   bool takes(std::size_t body_bytes) const;
 
   /// REQUIRES: takes() is true for the size of the batches. `done` never runs before this returns.
-  void add(NodeId to, const peer::Replicate& request, const storage::Batches& batches, ReplicateDone done);
+  void add(NodeId to, const peer::Replicate& request, std::span<const SharedBytes> batches, ReplicateDone done);
   /// Sends what was added now, so that a message outside of a bundle does not overtake it.
   void flush(NodeId to);
 

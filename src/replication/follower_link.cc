@@ -56,9 +56,17 @@ void FollowerLink::stop() {
   timer_.cancel();
 }
 
+bool FollowerLink::may_send() const {
+  return mode_ == Mode::kStreaming && !reading_ && in_flight_ < kWindowMessages && in_flight_bytes_ < kWindowBytes;
+}
+
+void FollowerLink::appended(Offset first, const SharedBytes& batch) {
+  if (first == next_ && may_send()) return send({&batch, 1});
+  pump();
+}
+
 void FollowerLink::pump() {
-  while (mode_ == Mode::kStreaming && !reading_ && next_ < segment_.end() && in_flight_ < kWindowMessages &&
-         in_flight_bytes_ < kWindowBytes) {
+  while (may_send() && next_ < segment_.end()) {
     reading_ = true;
     segment_.read(next_, segment_.end(), kMessageBytes, [self = shared_from_this()](Result<storage::Batches> batches) {
       self->reading_ = false;
@@ -90,7 +98,7 @@ void FollowerLink::ask(std::move_only_function<void()> on_accepted) {
       });
 }
 
-void FollowerLink::send(const storage::Batches& batches) {
+void FollowerLink::send(std::span<const SharedBytes> batches) {
   peer::Replicate request = request_with(options_, events_.high_watermark());
   request.set_first(next_.value());
   request.set_previous_hash(next_hash_);

@@ -13,6 +13,7 @@
 
 #include <functional>
 #include <memory>
+#include <span>
 
 #include "base/ids.h"
 #include "base/retry_delay.h"
@@ -51,8 +52,8 @@ class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
   /// The leader's own promise is durable, so batches may be sent from now on. If a batch were sent earlier and the
   /// leader restarted without a promise, the leader would give the same offsets to other records.
   void open();
-  /// The segment may have new batches.
-  void appended() { pump(); }
+  /// The segment has a new batch, which begins at `first`.
+  void appended(Offset first, const SharedBytes& batch);
   /// Asks the follower whether it still accepts this epoch, without waiting for batches in flight. `on_accepted` runs
   /// if it does. It never runs if the follower cannot be reached, or refuses (then on_fenced() runs).
   void ask(std::move_only_function<void()> on_accepted);
@@ -64,9 +65,10 @@ class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
   bool replica_failed() const { return replica_failed_; }
 
  private:
+  bool may_send() const;
   void pump();
   /// Sends batches that begin at next_. Without batches the message asks for the follower's end.
-  void send(const storage::Batches& batches);
+  void send(std::span<const SharedBytes> batches);
   void on_response(std::size_t bytes, const Result<ReplicateResponse>& response);
   void continue_from(Offset end, std::uint64_t hash);
   void restart_stream();

@@ -1,7 +1,7 @@
 #include "replication/quorum.h"
 
 #include <algorithm>
-#include <functional>
+#include <utility>
 
 #include "base/assert.h"
 
@@ -16,14 +16,12 @@ void Quorum::advance(std::size_t replica, Offset end) {
   WALRUS_ASSERT(replica < durable_ends_.size());
   if (end <= durable_ends_[replica]) return;
   durable_ends_[replica] = end;
-  if (durable_ends_.size() == 1) {
-    high_watermark_ = end;
-    return;
+  // The high watermark never falls, though the quorum may have been smaller.
+  for (const Offset candidate : durable_ends_) {
+    if (candidate <= high_watermark_) continue;
+    const auto replicas = std::ranges::count_if(durable_ends_, [&](Offset other) { return other >= candidate; });
+    if (std::cmp_greater_equal(replicas, quorum_)) high_watermark_ = candidate;
   }
-  std::vector<Offset> sorted = durable_ends_;
-  const auto qth = sorted.begin() + static_cast<std::ptrdiff_t>(quorum_ - 1);
-  std::nth_element(sorted.begin(), qth, sorted.end(), std::greater<>{});
-  high_watermark_ = std::max(high_watermark_, *qth);  // the quorum may have been smaller
 }
 
 void Quorum::require(std::size_t min_replicas) {

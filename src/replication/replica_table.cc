@@ -57,7 +57,7 @@ void ReplicaTable::prepare_all() {
 void ReplicaTable::replicate(const peer::Replicate& request, const SharedBytes& body, ReplicateDone done) {
   forget_sealed();
   if (!original_(key_of(request))) return done(fail(ErrorCode::kConflict, "the replica's disk was replaced"));
-  auto batches = split_batches(body);
+  auto batches = split_batches(body, std::exchange(spare_batches_, {}));
   if (!batches) return done(fail(batches.error()));
   // A segment has one watcher. Around a transfer that may be a leader on this node, of an earlier or a later epoch.
   if (!followers_.contains(key_of(request))) {
@@ -78,6 +78,8 @@ void ReplicaTable::replicate(const peer::Replicate& request, const SharedBytes& 
   if ((*replica)->segment().sealed()) sealed_.push_back(key_of(request));
   (*replica)->replicate(Epoch(request.epoch()), Offset(request.first()), request.previous_hash(), *batches,
                         std::move(done));
+  batches->clear();
+  spare_batches_ = *std::move(batches);
   if ((*replica)->segment().end() < Offset(request.commit())) behind_();
 }
 

@@ -90,6 +90,7 @@ class ReplicaTable {
   Original original_ = [](storage::SegmentKey) { return true; };
   std::map<storage::SegmentKey, std::unique_ptr<SegmentFollower>> followers_;
   std::vector<storage::SegmentKey> sealed_;  // followers to delete at the next message
+  storage::Batches spare_batches_;           // empty; kept for its memory
 };
 
 }  // namespace walrus::replication

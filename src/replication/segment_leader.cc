@@ -75,7 +75,7 @@ Status SegmentLeader::append(std::string& batch, std::uint32_t records, AppendDo
   }
   WALRUS_ASSERT(segment_.end() == first + records, "a batch takes as many offsets as its writer says");
   wait({.first = first, .end = segment_.end(), .done = std::move(done)});
-  for (const auto& link : links_) link->appended();
+  for (const auto& link : links_) link->appended(first, shared);
   if (links_.empty()) return {};
   pace_.appended(end(), loop_.turn_time());
   if (!follower_timeout_.armed()) watch_followers();
