@@ -18,11 +18,14 @@ class ShardWrites : public std::enable_shared_from_this<ShardWrites> {
   };
   using ReportResults = std::move_only_function<void(std::vector<Numbered>)>;
 
+  explicit ShardWrites(std::size_t expected) { writes_.reserve(expected); }
+
   void add(std::size_t number, BatchWriter::Write write) { writes_.push_back({number, std::move(write)}); }
 
   void execute(Broker& broker, const std::optional<BatchWriter::Client>& client, ReportResults report) {
     report_ = std::move(report);
     missing_ = writes_.size();
+    results_.reserve(missing_);
     for (auto& [number, write] : std::exchange(writes_, {})) {
       write.batch.done = [self = shared_from_this(), number](Result<Offset> first) {
         self->on_written({number, std::move(first)});
@@ -71,7 +74,7 @@ void BatchWriter::write(std::vector<Write> writes, Done done, std::optional<Clie
   std::map<std::uint32_t, std::shared_ptr<ShardWrites>> by_shard;
   for (std::size_t i = 0; i < count; ++i) {
     std::shared_ptr<ShardWrites>& shard = by_shard[directory_.shard_of(writes[i].partition)];
-    if (!shard) shard = std::make_shared<ShardWrites>();
+    if (!shard) shard = std::make_shared<ShardWrites>(count / directory_.shards.size());
     shard->add(i, std::move(writes[i]));
   }
   auto call = std::make_shared<CallResults>(

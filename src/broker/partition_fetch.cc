@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/limits.h"
@@ -66,10 +67,11 @@ PartitionFetch::Added PartitionFetch::add(Result<leader::TailRead>& read, const 
     // A range whose marker was lost ends at the last offset of its segment.
     if (range.marker >= from || (segment.sealed() && range.marker + 1 == segment.end)) max_bytes = 0;
   }
-  std::size_t bytes = 0;
-  for (SharedBytes& batch : read->batches) {
-    bytes += batch.size();
-    part->batches.push_back(std::move(batch));
+  const std::size_t bytes = total_size(read->batches);
+  if (part->batches.empty()) {
+    part->batches = std::move(read->batches);
+  } else {
+    std::ranges::move(read->batches, std::back_inserter(part->batches));
   }
   max_bytes -= std::min(max_bytes, bytes);
   part->epochs.resize(part->batches.size(), current.leader_epoch(segment));

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
+#include <span>
 #include <utility>
 
 #include "base/limits.h"
@@ -93,7 +95,7 @@ std::uint64_t PartitionReader::read(std::vector<PartitionRead> requests, const B
   }
   const auto read = std::make_shared<Read>();
   read->number = number;
-  read->parts.assign(requests.size(), fail(ErrorCode::kNotLeader, "no node that has the records answers"));
+  read->parts.assign(requests.size(), fail(ErrorCode::kNotLeader));
   const io::TimePoint now = loop_.now();
   read->wait_until = now + (stopped_ ? io::Duration(0) : std::min<io::Duration>(bounds.max_wait, limits::kMaxReadWait));
   read->give_up_at = std::max(read->wait_until, now + limits::kLeaderWaitTimeout);
@@ -120,6 +122,7 @@ void PartitionReader::end_wait(std::uint64_t number) {
 void PartitionReader::begin(const ReadPtr& read, std::vector<PartitionRead> requests, const Bounds& bounds) {
   const std::size_t max_bytes = std::min(bounds.max_bytes, kMaxBytes);
   std::vector<std::vector<PartitionFetch>> by_shard(directory_.shards.size());
+  for (auto& of_shard : by_shard) of_shard.reserve(requests.size() / by_shard.size());
   for (std::uint32_t i = 0; i < requests.size(); ++i) {
     PartitionRead& request = requests[i];
     const std::uint32_t shard = directory_.shard_of(request.partition);
@@ -164,6 +167,10 @@ void PartitionReader::complete(const ReadPtr& read) {
   reads_.erase(read->number);
   read->timer.cancel();
   read->shards.clear();  // this expires their waiters
+  for (Result<Part>& part : read->parts) {
+    const bool is_unreported = !part && part.error().code == ErrorCode::kNotLeader && part.error().detail.empty();
+    if (is_unreported) part.error().detail = "no node that has the records answers";
+  }
   if (!read->reader.expired()) std::exchange(read->done, {})(std::move(read->parts));
 }
 
@@ -247,22 +254,24 @@ io::Flow<std::uint64_t> PartitionReader::measure(std::string partition) {
 }
 
 std::vector<SharedBytes> sent_batches(const PartitionReader::Part& part, std::size_t max_count) {
-  std::vector<SharedBytes> pieces;
-  std::string copied;  // headers of large batches, and small batches whole
-  const auto end_piece = [&] {
-    if (!copied.empty()) pieces.emplace_back(std::exchange(copied, {}));
+  const auto batches = std::span(part.batches).first(std::min(part.batches.size(), max_count));
+  if (batches.empty()) return {};
+  const auto is_small = [](const SharedBytes& batch) { return batch.size() < limits::kCopiedBatchBytes; };
+  const auto head_of = [&](const SharedBytes& batch) {
+    return is_small(batch) ? batch.view() : batch.view().substr(0, kBytesWithEpoch);
   };
-  for (std::size_t i = 0; i < std::min(part.batches.size(), max_count); ++i) {
-    const SharedBytes& batch = part.batches[i];
-    const bool small = batch.size() < limits::kCopiedBatchBytes;
-    const std::size_t head = copied.size();
-    copied.append(batch.view().substr(0, small ? batch.size() : kBytesWithEpoch));
-    store_big(copied.data() + head + kBytesBeforeEpoch, static_cast<std::uint32_t>(part.epochs[i].value()));
-    if (small) continue;
-    end_piece();
-    pieces.push_back(batch.slice(kBytesWithEpoch));
+  const auto copies = std::make_shared_for_overwrite<char[]>(total_size(batches | std::views::transform(head_of)));
+  std::vector<SharedBytes> pieces;
+  pieces.reserve(1 + 2 * (batches.size() - static_cast<std::size_t>(std::ranges::count_if(batches, is_small))));
+  char* begin = copies.get();  // of the next piece
+  char* end = begin;
+  for (std::size_t i = 0; i < batches.size(); ++i) {
+    char* const head = std::exchange(end, std::ranges::copy(head_of(batches[i]), end).out);
+    store_big(head + kBytesBeforeEpoch, static_cast<std::uint32_t>(part.epochs[i].value()));
+    if (is_small(batches[i]) && i + 1 < batches.size()) continue;
+    pieces.emplace_back(copies, std::string_view(std::exchange(begin, end), end));
+    if (!is_small(batches[i])) pieces.push_back(batches[i].slice(kBytesWithEpoch));
   }
-  end_piece();
   return pieces;
 }
 

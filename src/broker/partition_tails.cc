@@ -33,24 +33,23 @@ std::optional<Watermarks> PartitionTails::known_end(const metadata::PartitionInf
 
 void PartitionTails::wait(PartitionId id, const std::string& partition, Isolation isolation, Offset beyond,
                           const std::optional<Watermarks>& at_end, Waiter waiter) {
-  const Key key(id, isolation);
-  Tail& tail = tails_[key];
+  Tail& tail = tails_[{id, isolation}];
   if (at_end && (!tail.end || tail.end->high < beyond)) tail.end = at_end;
-  add_waiter(key, tail, partition, beyond, std::move(waiter));
+  add_waiter(tail, partition, isolation, beyond, std::move(waiter));
 }
 
 void PartitionTails::watch(const metadata::PartitionPtr& partition, Offset beyond, Waiter waiter) {
   if (context_.metadata.view()->find_partition(partition->id) != partition) return notify_waiters({std::move(waiter)});
-  const Key key(partition->id, Isolation::kReadUncommitted);
-  Tail& tail = tails_[key];
+  Tail& tail = tails_[{partition->id, Isolation::kReadUncommitted}];
   if (tail.watched && tail.watched != partition) notify(tail);  // on_change() has not seen this view yet
   tail.watched = partition;
-  add_waiter(key, tail, partition->name, beyond, std::move(waiter));
+  add_waiter(tail, partition->name, Isolation::kReadUncommitted, beyond, std::move(waiter));
 }
 
-void PartitionTails::add_waiter(Key key, Tail& tail, const std::string& partition, Offset beyond, Waiter waiter) {
+void PartitionTails::add_waiter(Tail& tail, const std::string& partition, Isolation isolation, Offset beyond,
+                                Waiter waiter) {
   if (!tail.watch) {
-    tail.watch = std::make_shared<TailWatch>(context_, partition, key.second);
+    tail.watch = std::make_shared<TailWatch>(context_, partition, isolation, [&tail] { notify(tail); });
     tail.stripe = metadata::View::stripe_of(partition);
     tail.cleanup_at = kFirstCleanupSize;
   }
@@ -58,18 +57,13 @@ void PartitionTails::add_waiter(Key key, Tail& tail, const std::string& partitio
   tail.waiters.push_back(std::move(waiter));
   if (is_lowest) {
     tail.lowest_awaited = beyond;
-    tail.watch->wait_for_more(beyond, [this, key] { on_moved(key); });
+    tail.watch->wait_for_more(beyond);
   }
   if (tail.waiters.size() >= tail.cleanup_at) {
     remove_expired(tail.waiters);
     tail.cleanup_at = std::max(kFirstCleanupSize, 2 * tail.waiters.size());
   }
   if (!drop_unused_.armed()) drop_unused_ = context_.loop.after(limits::kMaxWatchWait, [this] { drop_unused(); });
-}
-
-void PartitionTails::on_moved(Key key) {
-  const auto found = tails_.find(key);
-  if (found != tails_.end()) notify(found->second);
 }
 
 void PartitionTails::notify(Tail& tail) {

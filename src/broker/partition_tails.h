@@ -69,9 +69,8 @@ class PartitionTails {
 
   using Key = std::pair<PartitionId, Isolation>;
 
-  void add_waiter(Key key, Tail& tail, const std::string& partition, Offset beyond, Waiter waiter);
+  void add_waiter(Tail& tail, const std::string& partition, Isolation isolation, Offset beyond, Waiter waiter);
   static void notify(Tail& tail);
-  void on_moved(Key key);
   void drop_unused();
 
   QueueContext context_;

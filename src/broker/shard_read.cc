@@ -78,7 +78,8 @@ void ShardRead::run_later() {
 void ShardRead::poll(std::uint32_t index) {
   PartitionFetch& fetch = partitions_[index];
   const metadata::ViewPtr view = context().metadata.view();
-  const metadata::PartitionPtr partition = view->find_partition(fetch.partition);
+  metadata::PartitionPtr partition = view->find_partition(fetch.id);
+  if (!partition) partition = view->find_partition(fetch.partition);
   if (!partition || created_at(partition->id) < created_at(fetch.id)) return refresh_metadata(index);
   Result<PartitionReader::Part>& part = part_of(index);
   if (const Status readable = fetch.check(*partition); !readable) return fetch.fail_permanently(readable.error(), part);

@@ -4,20 +4,22 @@
 
 namespace walrus::broker {
 
-TailWatch::TailWatch(const QueueContext& context, std::string partition, Isolation isolation)
+TailWatch::TailWatch(const QueueContext& context, std::string partition, Isolation isolation,
+                     std::function<void()> moved)
     : context_(context),
       partition_(context.metadata, std::move(partition)),
       isolation_(isolation),
+      moved_(std::move(moved)),
       retry_(context.loop, [this] { send_query(); }) {}
 
-void TailWatch::wait_for_more(Offset beyond, std::function<void()> moved) {
+void TailWatch::wait_for_more(Offset beyond) {
   beyond_ = beyond;
-  moved_ = std::move(moved);
+  is_awaited_ = true;
   if (!in_flight_ || beyond < query_beyond_) send_query();
 }
 
 void TailWatch::on_change() {
-  if (!moved_) return;
+  if (!is_awaited_) return;
   const metadata::PartitionPtr partition = partition_.find();
   if (in_flight_ && partition && partition->last().epoch == query_epoch_) return;
   retry_.cancel();
@@ -27,7 +29,7 @@ void TailWatch::on_change() {
 
 void TailWatch::send_query() {
   in_flight_ = false;
-  if (!moved_) return;
+  if (!is_awaited_) return;
   const metadata::PartitionPtr partition = partition_.find();
   if (!partition) return report();
   in_flight_ = true;
@@ -42,7 +44,7 @@ void TailWatch::send_query() {
 void TailWatch::on_response(std::uint64_t query, const Result<Watermarks>& marks) {
   if (query != query_) return;
   in_flight_ = false;
-  if (!moved_) return;
+  if (!is_awaited_) return;
   if (!marks) return retry_.arm();
   retry_.cancel();
   if (marks->readable_end(isolation_) > beyond_) {
@@ -55,8 +57,9 @@ void TailWatch::on_response(std::uint64_t query, const Result<Watermarks>& marks
 void TailWatch::report() {
   ++query_;
   in_flight_ = false;
-  context_.loop.post([weak = weak_from_this(), moved = std::exchange(moved_, nullptr)] {
-    if (weak.lock() && moved) moved();
+  is_awaited_ = false;
+  context_.loop.post([weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->moved_();
   });
 }
 

@@ -17,11 +17,11 @@ namespace walrus::broker {
 
 class TailWatch : public std::enable_shared_from_this<TailWatch> {
  public:
-  TailWatch(const QueueContext& context, std::string partition, Isolation isolation);
+  TailWatch(const QueueContext& context, std::string partition, Isolation isolation, std::function<void()> moved);
 
   /// `moved` runs once the partition's readable end is past `beyond`, or earlier: readers that still wait then call
   /// again. It never runs before the call returns. A later call replaces an earlier one.
-  void wait_for_more(Offset beyond, std::function<void()> moved);
+  void wait_for_more(Offset beyond);
   /// The view has changed: there may be another leader.
   void on_change();
 
@@ -34,7 +34,8 @@ class TailWatch : public std::enable_shared_from_this<TailWatch> {
   KnownPartition partition_;
   const Isolation isolation_;
   Offset beyond_;
-  std::function<void()> moved_;  // empty: no reader waits
+  const std::function<void()> moved_;
+  bool is_awaited_ = false;
   bool in_flight_ = false;
   Epoch query_epoch_;        // of the leader that was asked last
   Offset query_beyond_;      // in the last query

@@ -300,6 +300,7 @@ class Writer {
   std::vector<SharedBytes> finish() && {
     const SharedBytes text(std::move(text_));
     std::vector<SharedBytes> pieces;
+    pieces.reserve(2 * records_.size() + 2);  // also for a header, which the caller may add
     std::size_t from = 0;
     for (Placed& placed : records_) {
       if (placed.at > from) pieces.push_back(text.slice(from, placed.at - from));

@@ -147,15 +147,16 @@ LoneNode::LoneNode(std::size_t shards, std::size_t topics, std::uint32_t partiti
   }
   for (std::size_t i = 0; i < topics; ++i) {
     metadata::Command command;
-    command.mutable_create_topic()->set_name("t" + std::to_string(i));
-    command.mutable_create_topic()->set_replicas(static_cast<std::uint32_t>(nodes));
-    const metadata::Applied created = cluster_.apply(command);
-    WALRUS_ASSERT(created.status.has_value());
-    if (partitions == 1) continue;
-    metadata::SetPartitions& more = *command.mutable_set_partitions();
-    more.set_name("t" + std::to_string(i));
-    more.set_topic_id(created.version);
-    more.set_count(partitions);
+    const auto fill = [&](auto& create) {
+      create.set_name("t" + std::to_string(i));
+      create.set_replicas(static_cast<std::uint32_t>(nodes));
+    };
+    if (partitions == 1) {
+      fill(*command.mutable_create_topic());
+    } else {
+      fill(*command.mutable_set_partitions());
+      command.mutable_set_partitions()->set_count(partitions);
+    }
     WALRUS_ASSERT(cluster_.apply(command).status.has_value());
   }
   for (std::size_t id = 1; id <= nodes; ++id) {

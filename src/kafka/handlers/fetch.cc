@@ -107,6 +107,10 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
     reads_.clear();
     readings_.clear();
     partition_count_ = 0;
+    std::size_t count = 0;
+    for (const FetchRequest::Topic& topic : request.topics) count += topic.partitions.size();
+    reads_.reserve(count);
+    readings_.reserve(count);
     const metadata::ViewPtr view = context_.metadata.view();
     const auto add = [&](const FoundTopic& topic, const FetchRequest::Partition& partition_request,
                          auto& partition_response) {
@@ -132,7 +136,7 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
           {.partition = partition->name,
            .from = Offset(static_cast<std::uint64_t>(partition_request.offset)),
            .max_bytes = partition_response.preferred_replica < 0 ? positive(partition_request.max_bytes) : 0,
-           .id = by_id() ? partition->id : PartitionId(),
+           .id = partition->id,
            .own_replica = near == context_.self && partition->last().leader != context_.self,
            .leader_epoch = epoch_from(partition_request.leader_epoch)});
       readings_.push_back({&partition_response, position, std::move(partition.info)});

@@ -33,6 +33,7 @@ bool PartitionInfo::has_left_nodes(SegmentId segment) const {
 }
 
 Offset PartitionInfo::readable_start() const {
+  if (!segments.front().lost()) return start();
   const auto first =
       std::find_if(segments.begin(), segments.end(), [](const SegmentInfo& info) { return !info.lost(); });
   return std::max(first->base, first_kept);  // always found: the last segment is not sealed
@@ -75,7 +76,10 @@ PartitionPtr View::find_partition(PartitionId id) const { return ids_[stripe_of(
 
 PartitionPtr View::find_partition(const TopicInfo& topic, std::uint32_t index) const {
   if (index >= topic.partitions) return nullptr;
-  return index == 0 ? find_partition(topic.id) : find_partition(partition_name(topic.name, index));
+  if (index == 0) return find_partition(topic.id);
+  // A partition that was created with its topic has an id that follows from the topic's.
+  PartitionPtr found = find_partition(make_partition_id(topic.id.value(), index));
+  return found ? found : find_partition(partition_name(topic.name, index));
 }
 
 TopicPtr View::find_topic(std::string_view name) const {

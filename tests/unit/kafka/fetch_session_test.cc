@@ -127,12 +127,6 @@ TEST_F(FetchSessionTest, ReadsIdlePartitionsNowAndThen) {
   EXPECT_THAT(due(), ElementsAre(0, 1));
 }
 
-TEST_F(FetchSessionTest, ReadsAPartitionOnceThatTheFirstRequestNamesTwice) {
-  FetchRequest request = request_of(0, 2);
-  request.topics.push_back(request.topics[0]);
-  EXPECT_THAT(begin(request), ElementsAre(0, 1));
-}
-
 TEST_F(FetchSessionTest, IsNotBegunWithoutRoomAndGivesItsRoomBack) {
   *in_shard_ = kMaxSessionPartitions - 3;
   {

@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "base/partition_id.h"
 #include "metadata/state/cluster_state.h"
+#include "metadata/state/partitions/segment_table.h"
 #include "metadata/state/uuid_bytes.h"
 #include "tests/fakes/fake_metadata.h"
 
@@ -111,6 +112,27 @@ TEST_F(ClusterPartitions, AreLogsOfTheirOwnSpreadOverTheNodes) {
   EXPECT_EQ(state.view()->find_partition(*head->topic, 9), nullptr);
   EXPECT_EQ(state.view()->topic_count(), 1u);
   EXPECT_EQ(state.view()->partition_count(), 9u);
+}
+
+TEST_F(ClusterPartitions, OfOneTopicAreSpreadThoughANodeLeadsFewerOfOthers) {
+  const auto leaders_of = [this](const std::string& name) {
+    std::map<std::uint64_t, int> count;
+    for (const PartitionInfo* partition : state.view()->all_partitions()) {
+      if (partition->topic->name == name) ++count[partition->last().leader.value()];
+    }
+    return count;
+  };
+  ASSERT_TRUE(apply(partitions("old", 60)));
+  add_node(4);
+  ASSERT_TRUE(apply(partitions("by-load", 5)));
+  EXPECT_EQ(leaders_of("by-load"), (std::map<std::uint64_t, int>{{4, 5}})) << "as earlier versions apply it";
+  Command raise;
+  raise.mutable_raise_level()->set_level(kTopicSpreadLevel);
+  ASSERT_TRUE(apply(raise));
+  ASSERT_TRUE(apply(partitions("logs", 5)));
+  EXPECT_EQ(leaders_of("logs"), (std::map<std::uint64_t, int>{{1, 1}, {2, 1}, {3, 1}, {4, 2}}));
+  ASSERT_TRUE(apply(partitions("logs", 8, topic("logs")->id)));
+  EXPECT_EQ(leaders_of("logs"), (std::map<std::uint64_t, int>{{1, 2}, {2, 2}, {3, 2}, {4, 2}}));
 }
 
 TEST_F(ClusterPartitions, BecomeMoreButNeverFewer) {
