@@ -57,6 +57,7 @@ struct PartitionReader::Read {
   std::size_t bytes = 0;
   std::size_t min_bytes = 0;
   bool refused = false;  // a partition has an error that is not retriable
+  bool ends_at_stop = false;
   io::TimePoint wait_until;
   io::TimePoint give_up_at;  // hard deadline, even if a shard has not reported
   io::Timer timer;
@@ -100,6 +101,7 @@ std::uint64_t PartitionReader::read(std::vector<PartitionRead> requests, const B
   read->wait_until = now + (stopped_ ? io::Duration(0) : std::min<io::Duration>(bounds.max_wait, limits::kMaxReadWait));
   read->give_up_at = std::max(read->wait_until, now + limits::kLeaderWaitTimeout);
   read->min_bytes = bounds.min_bytes;
+  read->ends_at_stop = bounds.ends_at_stop;
   read->reader = std::move(reader);
   read->done = std::move(done);
   partitions_in_flight_ += requests.size();
@@ -201,6 +203,7 @@ void PartitionReader::stop_waiting() {
   const auto waiting = reads_;  // a copy, since reads that complete are erased
   for (const auto& [number, read] : waiting) {
     read->wait_until = loop_.now();
+    if (read->ends_at_stop) read->give_up_at = read->wait_until;
     complete_if_ready(read);
   }
 }

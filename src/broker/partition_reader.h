@@ -52,6 +52,8 @@ class PartitionReader {
     Isolation isolation = Isolation::kReadUncommitted;
     /// A partition whose records are being downloaded has none in the result, and does not delay the others.
     bool skips_cold = false;
+    /// stop_waiting() completes the read even if partitions have no result yet.
+    bool ends_at_stop = false;
   };
   struct Part {
     storage::Batches batches;       ///< the first one may begin before `from`

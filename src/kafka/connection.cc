@@ -85,6 +85,7 @@ void Connection::on_closed() {
 
 /// Clients treat a denied request as fatal. After a disconnect they log in again, perhaps with a new password.
 void Connection::on_access_change() {
+  caller_.fetch_session->on_access_change();
   const access::Caller& user = *user_.caller();
   if (!user.by_password() || !user_.authorizer()->lacks_login(user)) return;
   if (returns_records(key_)) return session_.close();

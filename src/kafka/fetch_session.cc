@@ -89,17 +89,26 @@ void FetchSession::make_all_due() {
   while (!idle_.empty()) make_due(idle_.begin());
 }
 
-void FetchSession::check_idle(const std::shared_ptr<const metadata::Access>& access, io::TimePoint now) {
-  if (access == checked_access_ && now < next_check_) return;
-  checked_access_ = access;
+void FetchSession::check_idle(io::TimePoint now) {
+  if (now < next_check_) return;
   next_check_ = now + kIdlePartitionCheck;
   make_all_due();
+}
+
+void FetchSession::on_access_change() {
+  next_check_ = {};
+  make_all_due();
+  note_more_due();
 }
 
 void FetchSession::on_moved(Entries::iterator entry) {
   entry->watch.reset();
   if (!entry->is_idle) return;
   make_due(entry);
+  note_more_due();
+}
+
+void FetchSession::note_more_due() {
   has_more_due_ = true;
   if (when_more_due_) std::exchange(when_more_due_, {})();
 }

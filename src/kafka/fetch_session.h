@@ -50,12 +50,13 @@ class FetchSession {
   bool has_request() const { return response_kind_ != ResponseKind::kWithoutSession; }
 
   void make_all_due();
-  /// Makes all partitions due if the users or ACLs have changed, or after kIdlePartitionCheck.
-  void check_idle(const std::shared_ptr<const metadata::Access>& access, io::TimePoint now);
+  /// Makes all partitions due after kIdlePartitionCheck, or after on_access_change().
+  void check_idle(io::TimePoint now);
+  /// Users or ACLs have changed: the request that waits, and the next one, check all partitions.
+  void on_access_change();
   /// The partitions to be read. The names are valid until the next begin().
   std::vector<FetchRequest::Topic> due_topics();
   std::size_t size() const { return by_key_.size(); }
-  bool has_idle() const { return !idle_.empty(); }
   /// A partition has become due since due_topics().
   bool has_more_due() const { return has_more_due_; }
   /// `task` runs when has_more_due() becomes true, unless end() comes first.
@@ -88,6 +89,7 @@ class FetchSession {
   void make_due(Entries::iterator entry);
   void find_idle();
   void on_moved(Entries::iterator entry);
+  void note_more_due();
   /// Returns whether the client has to be told.
   static bool note_sent(Entry& entry, const FetchResponse::Partition& partition);
   void close();
@@ -102,7 +104,6 @@ class FetchSession {
   std::shared_ptr<std::size_t> in_shard_;
   bool has_more_due_ = false;
   io::Task when_more_due_;
-  std::shared_ptr<const metadata::Access> checked_access_;  // when all partitions were last due
   io::TimePoint next_check_{};
 };
 

@@ -42,6 +42,7 @@ class SessionConsumer {
     positions[index] = offset;
     changed_.insert(index);
   }
+  kafka::FetchSession& session() const { return *caller_.fetch_session; }
   /// Fetches until a response has an error, or without end if `retries`.
   io::Flow<> run(bool retries) {
     for (errors.clear(); retries || errors.empty();) {
@@ -52,8 +53,10 @@ class SessionConsumer {
   }
 
   std::map<std::int32_t, std::int64_t> positions;
+  std::map<std::int32_t, std::int64_t> starts;
   std::map<std::int32_t, kafka::FetchResponse::Partition> errors;
   std::int32_t leader_epoch = -1;  ///< of partition 0
+  std::uint64_t responses = 0;
 
  private:
   io::Flow<> fetch() {
@@ -85,17 +88,22 @@ class SessionConsumer {
       environment_.post([done, body] { done(body); });
     };
     node_.loop().post([this, request, respond] {
-      if (!authorizer_) caller_.authorizer = &authorizer_.emplace(node_.kafka().metadata);
+      if (!authorizer_) {
+        caller_.authorizer = &authorizer_.emplace(node_.kafka().metadata);
+        authorizer_->on_change([this] { caller_.fetch_session->on_access_change(); });  // as a connection does
+      }
       kafka::handle_request(node_.kafka(), caller_, {.key = request.key, .version = request.version}, request.body,
                             respond, nullptr);
     });
   }
 
   void take(const kafka::FetchResponse& response) {
+    ++responses;
     session_ = response.session;
     for (const auto& topic : response.topics) {
       for (const kafka::FetchResponse::Partition& partition : topic.partitions) {
         if (partition.error != KafkaError::kNone) errors[partition.index] = partition;
+        starts[partition.index] = partition.start_offset;
         if (partition.records.batches.empty()) continue;
         const storage::Batches batches = replication::split_batches(partition.records.batches.front()).value();
         for (const SharedBytes& batch : batches) {
@@ -251,6 +259,19 @@ TEST_P(FetchSessionStory, AWaitingConsumerIsSentToTheNewLeader) {
   EXPECT_EQ(consumer.errors[0].leader->id, partition(0)->last().leader.value());
 }
 
+TEST_P(FetchSessionStory, TheNextResponseHasTheNewStartOfAnIdlePartition) {
+  SessionConsumer& consumer = consume(false);
+  write(3);
+  ASSERT_TRUE(happens_at_once([&] { return consumer.positions[3] == 1; }));
+  metadata::Command command;
+  command.mutable_trim_topic()->set_topic_id(partition(3)->id.value());
+  command.mutable_trim_topic()->set_before(1);
+  command.mutable_trim_topic()->set_exact(true);
+  execute(command);
+  write(4);
+  EXPECT_TRUE(happens_at_once([&] { return consumer.starts[3] == 1; }));
+}
+
 TEST_P(FetchSessionStory, AWaitingConsumerLearnsThatItsTopicWasDeleted) {
   SessionConsumer& consumer = consume(false);
   metadata::Command command;
@@ -260,7 +281,7 @@ TEST_P(FetchSessionStory, AWaitingConsumerLearnsThatItsTopicWasDeleted) {
   EXPECT_EQ(consumer.errors.begin()->second.error, KafkaError::kUnknownTopicId);
 }
 
-TEST_P(FetchSessionStory, NoRecordIsSentAfterTheRightIsRevoked) {
+TEST_P(FetchSessionStory, AWaitingConsumerLearnsThatItsRightWasRevoked) {
   metadata::Command command;
   metadata::SetUser& root = *command.mutable_set_user();
   root.set_name("root");
@@ -276,11 +297,23 @@ TEST_P(FetchSessionStory, NoRecordIsSentAfterTheRightIsRevoked) {
     metadata::write_acl(acl, *command.mutable_change_rights()->add_remove());
   }
   execute(command);
-  write(2);
   EXPECT_TRUE(happens_at_once([&] { return consumer.errors.size() == kWidePartitions; })) << "also the idle ones";
   for (const auto& [index, response] : consumer.errors)
     EXPECT_EQ(response.error, KafkaError::kTopicAuthorizationFailed);
-  EXPECT_EQ(consumer.positions[2], 0);
+  write(2);
+  EXPECT_FALSE(happens_at_once([&] { return consumer.positions[2] > 0; }));
+}
+
+TEST_P(FetchSessionStory, AStopAnswersTheFetchThatHasJustBeenWoken) {
+  SessionConsumer& consumer = consume(false);
+  SimNode& node = *cluster_.node(node_);
+  const std::uint64_t before = consumer.responses;
+  cluster_.network().isolate(node_);  // the partitions of other leaders get no result
+  node.loop().post([&] { consumer.session().on_access_change(); });
+  cluster_.world().run_for(1ms);
+  node.loop().post([&] { node.reader().stop_waiting(); });
+  cluster_.world().run_for(1ms);
+  EXPECT_GT(consumer.responses, before);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, FetchSessionStory, testing::Range<std::uint64_t>(1, 7));

@@ -40,7 +40,7 @@ std::vector<FetchResponse::Aborted> aborted_in(const PartitionReader::Part& part
 }
 
 constexpr std::int16_t kFirstHintFetch = 16;
-/// Reading so many bytes of small batches takes about as long as visiting a partition.
+/// The bytes of small batches whose reading takes about as long as the visit of a partition.
 constexpr std::size_t kBytesPerVisit = 4 * limits::kKiB;
 
 /// A replica of the open segment in `rack` that the client can reach, this node before others.
@@ -79,9 +79,9 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
     if (session_) {
       // A watch fires a moment after the write's response, and a request that does not wait could miss it.
       if (min_bytes_ == 0 || max_wait_ == io::Duration::zero()) session_->make_all_due();
-      session_->check_idle(authorizer_ != nullptr ? authorizer_->access() : nullptr, context_.loop.turn_time());
+      session_->check_idle(context_.loop.turn_time());
       resolve(caller, {.topics = session_->due_topics()});
-      if (session_->has_idle()) caller_.emplace(caller).recent_topics = nullptr;
+      caller_.emplace(caller).recent_topics = nullptr;
       if (partition_count_ == 0) return wait();
     } else {
       resolve(caller, request);
@@ -155,19 +155,21 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
     const io::TimePoint now = context_.loop.turn_time();
     if (!deadline_) deadline_ = now + max_wait_;
     responder_.wait();
-    const std::uint64_t number =
-        read({.min_bytes = min_bytes_, .max_bytes = max_bytes_, .max_wait = std::min(max_wait_, *deadline_ - now)});
-    if (!caller_) return;
+    const std::uint64_t number = read({.min_bytes = min_bytes_,
+                                       .max_bytes = max_bytes_,
+                                       .max_wait = std::min(max_wait_, *deadline_ - now),
+                                       .ends_at_stop = true});
+    if (!session_) return;
     session_->when_more_due([&reader = context_.reader, number] { reader.end_wait(number); });
   }
 
   /// For a read that has found fewer than min_bytes.
   bool may_wait() const {
-    if (max_wait_ == io::Duration::zero()) return false;
+    if (max_wait_ == io::Duration::zero() || context_.reader.is_stopping()) return false;
     if (!deadline_) return !reads_.empty();
-    return has_more_due() && context_.loop.turn_time() < *deadline_ && !context_.reader.is_stopping();
+    return has_more_due() && context_.loop.turn_time() < *deadline_;
   }
-  bool has_more_due() const { return caller_ && session_->has_more_due(); }
+  bool has_more_due() const { return session_ && session_->has_more_due(); }
 
   /// With a large min_bytes the same partitions could be read again for each idle one. Once that has cost as much as a
   /// visit of all, the request waits for all.
@@ -310,7 +312,7 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
   const access::Authorizer* const authorizer_;
   const std::shared_ptr<access::Caller> user_;
   const std::shared_ptr<FetchSession> session_;  // null for a request without one
-  std::optional<Caller> caller_;                 // kept if the session has idle partitions
+  std::optional<Caller> caller_;                 // kept in a session
   const std::string rack_;
   const std::size_t request_max_bytes_;
   const std::size_t max_bytes_;

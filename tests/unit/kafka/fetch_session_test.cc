@@ -118,12 +118,12 @@ TEST_F(FetchSessionTest, ReadsAnIdlePartitionWithAnotherEpochAndDropsTheWatchOfA
 TEST_F(FetchSessionTest, ReadsIdlePartitionsNowAndThen) {
   const io::TimePoint start;
   begin(request_of(0, 2));
-  session_.check_idle(nullptr, start);
+  session_.check_idle(start);
   end(true);
   begin(request_of(1, 0));
-  session_.check_idle(nullptr, start + kIdlePartitionCheck / 2);
+  session_.check_idle(start + kIdlePartitionCheck / 2);
   EXPECT_THAT(due(), IsEmpty());
-  session_.check_idle(nullptr, start + kIdlePartitionCheck);
+  session_.check_idle(start + kIdlePartitionCheck);
   EXPECT_THAT(due(), ElementsAre(0, 1));
 }
 
