@@ -41,7 +41,7 @@ WalWriter::WalWriter(io::Disk& disk, io::Loop& loop, const std::string& node, st
           loop, [this] { return !writable_tasks_.empty() && (window_.writes() > 0 || waits_for_file_); },
           [this] { post_start(); }),
       idle_(
-          loop, {pending_, window_, files_}, options.wal_quiet_delay, [this] { start_write(); },
+          loop, {pending_, window_, files_}, options.wal_quiet_delay, [this] { start_write_in_turn(); },
           [this] { listener_.on_quiet(); }),
       eraser_(loop, options.wal_erase_delay, [this] { replace_files(); }),
       loop_writes_(options.loop_writes) {}
@@ -210,8 +210,7 @@ void WalWriter::post_start() {
 
 /// Starts the writes that can start, then runs the tasks that wait for writable(), or for the end of all writes.
 void WalWriter::start_writes() {
-  while (!stalled_.error() && window_.may_start(pending_.bytes()) && !pending_.empty()) {
-    if (!turn_.take(pending_.bytes()) || !start_write()) break;
+  while (!stalled_.error() && window_.may_start(pending_.bytes()) && !pending_.empty() && start_write_in_turn()) {
   }
   if ((phase_ != Phase::kOpen || files_.disk_fails()) && waits_for_file_ && window_.empty()) fail_pending();
   if (pending_.empty() && window_.empty()) {

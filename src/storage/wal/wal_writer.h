@@ -133,6 +133,7 @@ class WalWriter {
   void post_start();
   void start_writes();
   bool start_write();
+  bool start_write_in_turn() { return turn_.take(pending_.bytes()) && start_write(); }
   void fail_pending();
 
   void issue(const WalGroupPtr& group, const WalFiles::Location& location);
