@@ -134,7 +134,7 @@ struct LoneNode::FrontEnds {
 
 LoneNode::LoneNode(std::size_t shards, std::size_t topics, std::uint32_t partitions,
                    const std::filesystem::path& directory, std::size_t nodes)
-    : directories_(nodes) {
+    : has_real_disk_(!directory.empty()), directories_(nodes) {
   for (std::size_t id = 1; id <= nodes; ++id) cluster_.add_node(NodeId(id));
   if (partitions > 1) {
     cluster_.raise_level();
@@ -196,7 +196,7 @@ std::vector<std::int32_t> LoneNode::partitions_led(const std::string& topic) {
 void LoneNode::serve() {
   running_ = loops_.front().get();
   if (loops_.size() == 1) loops_.front()->real.context().run_one();
-  settle();
+  if (!has_real_disk_) settle();
 }
 
 void LoneNode::settle() {

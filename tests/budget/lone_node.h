@@ -33,7 +33,8 @@ class LoneNode {
   /// A client's end of a new connection: a blocking socket, the caller's to close.
   int connect(Protocol protocol);
 
-  /// Does all there is to do. A single shard first waits until there is something.
+  /// Does all there is to do. A single shard first waits until there is something. With a real disk it runs one task
+  /// only, so that the caller can wait for the disk before each (lockstep_disk.h).
   void serve();
   /// The same without the wait.
   void settle();
@@ -49,6 +50,7 @@ class LoneNode {
   struct Shard;
   struct FrontEnds;
 
+  const bool has_real_disk_;
   testing_fakes::FakeMetadata cluster_;
   testing_fakes::FakeNetwork network_;
   std::vector<std::unique_ptr<ShardLoop>> loops_;
