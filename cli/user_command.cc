@@ -48,6 +48,7 @@ ExitStatus list_users(client::Connection& connection, bool as_json) {
   }
   if (json.value("open_to_all", false)) {
     print_error("clients without a login have rights, too; to take them away: walrus-cli acl remove ANONYMOUS");
+    print_error("an ALLOW for the user * also applies to them; walrus-cli acl list shows whether there is one");
   }
   return print_text(table_text(rows));
 }
