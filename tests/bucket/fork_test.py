@@ -68,6 +68,35 @@ class ForkTest(DirectoryCase):
         self.assertEqual(Client(nodes[:1]).values("t"), list(range(30)))
         self.assertIn("this is a drill", self.try_cli(nodes[0], "bucket", "checkpoint").stderr)
 
+    def test_a_printed_recovery_point_restores_its_own_checkpoint(self):
+        node = self.start("--bucket", self.bucket)
+        self.cli(node, "topic", "create", "t")
+        points = []
+        for number in range(3):
+            put(node, "t", [number])
+            points.append(self.cli(node, "bucket", "checkpoint").split()[-1])
+        self.cli(node, "topic", "restore", "t", "--at", points[1], "--as", "before")
+        self.assertEqual(Client([node]).values("before"), [0, 1])
+        for count, point in enumerate(points, 1):
+            self.lose(node)
+            self.again(node, "--restore-from", self.bucket, "--drill", "--at", point)
+            self.assertEqual(Client([node]).values("t"), list(range(count)))
+
+    def test_a_damaged_checkpoint_does_not_prevent_the_restore_of_the_one_before(self):
+        node = self.start("--bucket", self.bucket)
+        self.cli(node, "topic", "create", "t")
+        put(node, "t", [0])
+        self.cli(node, "bucket", "checkpoint")
+        earlier = set(self.bucket.glob("*/checkpoints/*"))
+        put(node, "t", [1])
+        point = self.cli(node, "bucket", "checkpoint").split()[-1]
+        self.lose(node)
+        for path in set(self.bucket.glob("*/checkpoints/*")) - earlier:
+            path.write_bytes(b"damaged")
+        self.again(node, "--restore-from", self.bucket, "--drill", "--at", point)
+        self.assertEqual(Client([node]).values("t"), [0])
+        self.assertIn(f"the checkpoint after {point} cannot be read", self.log(node))
+
     def test_a_request_for_a_checkpoint_is_authorized_and_audited_and_names_why_it_fails(self):
         node = self.start_secured()
         self.assertIn("no --bucket", self.try_cli(node, "bucket", "checkpoint").stderr)

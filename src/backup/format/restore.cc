@@ -1,5 +1,6 @@
 #include "backup/format/restore.h"
 
+#include "backup/format/recovery_point.h"
 #include "backup/format/restored_state.h"
 #include "metadata/service/new_cluster.h"
 #include "metadata/state/cluster_state.h"
@@ -42,8 +43,9 @@ Result<metadata::Snapshot> restored_cluster(const metadata::StoredCheckpoint& ch
 
 io::Flow<Result<Restored>> restore_cluster(object_store::Bucket& bucket, RestoreOptions options) {
   WALRUS_CO_ASSIGN(const Catalog catalog, co_await read_histories(bucket));
+  WALRUS_CO_ASSIGN(const Choice choice, co_await resolve_recovery_point(bucket, catalog, options.choice));
   Restored restored;
-  WALRUS_CO_ASSIGN(restored.name, choose_checkpoint(catalog, options.choice));
+  WALRUS_CO_ASSIGN(restored.name, choose_checkpoint(catalog, choice));
   WALRUS_CO_ASSIGN(const auto checkpoint, co_await read_checkpoint(bucket, restored.name));
   WALRUS_CO_ASSIGN(restored.state, restored_cluster(checkpoint, options));
   restored.recovery_point_ms = checkpoint.began_ms();

@@ -7,6 +7,7 @@
 
 #include "backup/format/catalog.h"
 #include "backup/format/choice.h"
+#include "backup/format/recovery_point.h"
 #include "backup/format/restored_state.h"
 #include "backup/format/upload_index.h"
 #include "base/limits.h"
@@ -125,7 +126,9 @@ io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore
   }
   Catalog catalog;
   WALRUS_CO_ASSIGN(catalog[state.timeline()].checkpoints, co_await list_checkpoints(context.bucket, state.timeline()));
-  WALRUS_CO_ASSIGN(const auto name, choose_checkpoint(catalog, {.at_ms = request.at_ms}));
+  WALRUS_CO_ASSIGN(const Choice choice,
+                   co_await resolve_recovery_point(context.bucket, catalog, {.at_ms = request.at_ms}));
+  WALRUS_CO_ASSIGN(const auto name, choose_checkpoint(catalog, choice));
   WALRUS_CO_ASSIGN(const auto checkpoint, co_await read_checkpoint(context.bucket, name));
   WALRUS_CO_ASSIGN(Snapshot all, restored_state(checkpoint, context.loop.wall_ms()));
   const std::string time = time_text(checkpoint.began_ms());
