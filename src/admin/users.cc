@@ -18,7 +18,7 @@ namespace {
 
 using access::Action;
 
-/// A DENY for `User:shop` or `group:staff` would be listed, and keep nobody out.
+/// A DENY for `User:shop`, `group:staff` or `oidc:*` would be listed, and keep nobody out.
 Status check_denied_user(const metadata::Acl& acl, const metadata::View& view) {
   constexpr std::string_view kUserType = "User:";
   using metadata::kGroupPrefix;
@@ -31,11 +31,11 @@ Status check_denied_user(const metadata::Acl& acl, const metadata::View& view) {
   if (lower_case(acl.user).starts_with(lower_case(kGroupPrefix)) && !acl.user.starts_with(kGroupPrefix)) {
     return misspelt(kGroupPrefix, kGroupPrefix);
   }
+  if (acl.user.ends_with(":*")) return misspelt(acl.user, "its users or groups one by one");
   const std::string provider(metadata::provider_prefix_in(acl.user));
   if (provider.empty()) return {};
   const std::string group(kGroupPrefix);
   if (acl.user.starts_with(provider + group)) return misspelt(provider + group, group + provider);
-  if (acl.user == provider + '*') return misspelt(acl.user, "its users or groups one by one");
   return {};
 }
 

@@ -255,7 +255,7 @@ class OauthTest(ApiCase):
                                         (["/temps/acme"], False, False), (None, False, False)):
             self.assertEqual([may_read(topic, of_b(groups=groups)) for topic in ("orders", "payroll")], [orders, payroll], groups)
         self.assertEqual([may_read("orders", self.issuer.token(groups=groups)) for groups in ([], None)], [True, False])
-        for misspelt in "@b:Group:temps", "@b:*":
+        for misspelt in "@b:Group:temps", "@b:*", "oidc:*", "Group:*", "Group:@b:*":
             self.assertIn("would match nobody", self.try_cli(self.first, "acl", "add", misspelt, "all", "topic", "x", "--deny").stderr)
         self.assertEqual([may_read("payroll", self.issuer.token(groups=[group])) for group in ("temps", "/@b:temps")], [True, False])
         self.assertFalse(may_read("orders", self.issuer.token(sub="clerk", groups=["ops"])))
