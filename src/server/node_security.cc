@@ -70,7 +70,8 @@ void NodeSecurity::warn_of_access(const metadata::AccessPtr& access, const std::
   if (first_user_) {
     log::warn(
         "the cluster has an administrator, but stays open to clients that do not log in. Close it with "
-        "`walrus-cli acl remove ANONYMOUS` or --require-login (docs/operating/security.md)");
+        "`walrus-cli acl remove ANONYMOUS` or --require-login. An ALLOW for the user * also admits them "
+        "(docs/operating/security.md)");
     return;
   }
   std::string ports = is_loopback(config_.listening_client_host()) ? "" : client_address;
