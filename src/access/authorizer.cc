@@ -32,7 +32,8 @@ std::string note_on_groups(const metadata::AccessPtr& access, const Caller& call
   client.groups = metadata::known_groups(client.groups);
   if (access->denies(client, operation, resource, name)) return "";
   return ": the token does not list the user's groups, so the DENY of every group applies; check that "
-         "--oidc-groups-claim names a claim in which the provider sends a list";
+         "--oidc-groups-claim names a claim in which the provider sends a list (in --oidc-providers-file: "
+         "groups-claim)";
 }
 
 }  // namespace

@@ -36,12 +36,14 @@ Result<access::TokenUser> user_claimed(const Json& claims, const Settings& setti
   WALRUS_TRY(provider_of(claims, std::span(&settings, 1)));
   WALRUS_ASSIGN(const std::int64_t expires_ms, time_claim_ms(claims, "exp"));
   if (now_ms >= expires_ms) {
-    return bad_token(fmt::format("has expired: its exp is {}", expires_ms / 1'000));
+    return bad_token(
+        fmt::format("has expired: its exp is {}, and the node's time {}", expires_ms / 1'000, now_ms / 1'000));
   }
   if (claims.contains("nbf")) {
     WALRUS_ASSIGN(const std::int64_t begins_ms, time_claim_ms(claims, "nbf"));
     if (std::chrono::milliseconds(begins_ms - now_ms) > limits::kOidcClockSkew) {
-      return bad_token(fmt::format("is not valid yet: its nbf is {}", begins_ms / 1'000));
+      return bad_token(
+          fmt::format("is not valid yet: its nbf is {}, and the node's time {}", begins_ms / 1'000, now_ms / 1'000));
     }
   }
   WALRUS_ASSIGN(access::TokenUser user, user_named(claims, settings));

@@ -49,7 +49,11 @@ Result<access::TokenUser> user_in_either_claim(const Json& claims, const Setting
   if (settings.fallback_user_claim.empty()) return user_in_claim(claims, settings.user_claim, settings.user_prefix);
   const std::string& reserved = settings.fallback_user_prefix;
   WALRUS_ASSIGN(const Json* const preferred, claim_at(claims, settings.user_claim));
-  if (preferred->is_null()) return user_in_claim(claims, settings.fallback_user_claim, settings.user_prefix + reserved);
+  if (preferred->is_null()) {
+    auto fallback = user_in_claim(claims, settings.fallback_user_claim, settings.user_prefix + reserved);
+    if (!fallback) fallback.error().detail += "; it also lacks the claim " + settings.user_claim;
+    return fallback;
+  }
   WALRUS_ASSIGN(access::TokenUser user, user_in_claim(claims, settings.user_claim, settings.user_prefix));
   if (reserved.empty() || !user.claim.starts_with(reserved)) return user;
   return bad_token(fmt::format("names the user {}, but {} is reserved for --oidc-fallback-user-claim",
