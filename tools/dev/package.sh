@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# ./dev package [--arch arm64] [--release] [--try]
+# ./dev package [--arch arm64|all] [--release] [--try]
 
 # Fails unless the tree is exactly a commit that is ready to be the release of the version in CMakeLists.txt.
 check_release() {
@@ -22,12 +22,21 @@ try_packages() {
   [ "$(id -u)" -eq 0 ] || fail "./dev package --try needs root, for debootstrap and namespaces"
   ensure_deps test package-test
   local tests=$ROOT/tests/package suite
+  step "the published files" "$tests/published_test" "$BUILD_ROOT/dist"
+  step "unknown libraries" "$tests/unknown_library_test" "$(build_dir package)"
   step "the formats of containers" "$tests/formats_test" "$BUILD_ROOT"
   for suite in bookworm trixie; do step "the packages on $suite" "$tests/debian_test" "$BUILD_ROOT" "$suite"; done
   step "three containers" "$tests/container_test" "$BUILD_ROOT"
   step "the image under Testcontainers, in Kafka's Compose files and in the Helm chart" "$tests/image_test" "$BUILD_ROOT"
   step "the image from source, and its Compose file" "$tests/source_image_test" "$BUILD_ROOT"
   step "the libraries from git" "$tests/from_git_test" "$BUILD_ROOT"
+}
+
+# package_native [try]
+package_native() {
+  build package
+  "$ROOT/packaging/make_packages" "$(build_dir package)" "$BUILD_ROOT/dist"
+  [ -z "$1" ] || try_packages
 }
 
 # package_arm64 [try]: on another processor.
@@ -41,6 +50,7 @@ package_arm64() {
   build package-arm64 walrusd walrus-cli-completions walrus_client_package walrus_store_package
   "$ROOT/packaging/make_packages" "$(build_dir package-arm64)" "$BUILD_ROOT/dist-arm64" "$WALRUS_SYSROOT"
   [ -n "$1" ] || return 0
+  step "the published files for ARM" "$ROOT/tests/package/published_test" "$BUILD_ROOT/dist-arm64"
   build_configured package-arm64 golden_test conformance_test released_store_program
   step "golden files and conformance, under emulation" "$ROOT/tests/package/arm64_test" "$BUILD_ROOT"
 }
@@ -54,7 +64,7 @@ dev_package() {
       --release) release=ON ;;
       --arch=*) architecture=${1#*=} ;;
       --arch) architecture=${2:-} && shift $(($# > 1)) ;;
-      *) fail "./dev package takes --arch arm64, --release and --try, not $1" ;;
+      *) fail "./dev package takes --arch, --release and --try, not $1" ;;
     esac
     shift
   done
@@ -62,12 +72,12 @@ dev_package() {
   # Also when it is off: CMake would remember the value of an earlier run.
   WALRUS_CMAKE_FLAGS="${WALRUS_CMAKE_FLAGS:-} -DWALRUS_RELEASE=$release"
   case ${architecture/aarch64/arm64} in
-    "$own")
-      build package
-      "$ROOT/packaging/make_packages" "$(build_dir package)" "$BUILD_ROOT/dist"
-      [ -z "$try" ] || try_packages
-      ;;
+    "$own") package_native "$try" ;;
     arm64) package_arm64 "$try" ;;
-    *) fail "--arch takes arm64, or this machine's $own" ;;
+    all)
+      package_native "$try"
+      [ "$own" = arm64 ] || package_arm64 "$try"
+      ;;
+    *) fail "--arch takes arm64, all, or this machine's $own" ;;
   esac
 }
