@@ -4,6 +4,7 @@ import os
 import pathlib
 import re
 import shutil
+import socket
 import subprocess
 
 from node_case import WALRUSD, NodeCase
@@ -17,7 +18,7 @@ class KafkaVariablesTest(NodeCase):
         super().setUp()
         self.bin = self.folder / "opt/walrus/bin"  # so the folder is the image's root
         self.bin.mkdir(parents=True)
-        for name in "walrus-start", "walrus-as-kafka":  # without walrus-health, which would call a fixed port
+        for name in "walrus-start", "walrus-as-kafka", "walrus-zookeeper-lock":  # without walrus-health, which would call a fixed port
             shutil.copy(SOURCE / "packaging/container" / name, self.bin)
         (self.bin / "walrusd").write_text(f'#!/bin/sh\nexec "{WALRUSD}" --check-config "$@"\n')
         (self.bin / "walrusd").chmod(0o755)
@@ -244,15 +245,17 @@ class KafkaVariablesTest(NodeCase):
             self.expect_refusal(authorizer | closing, "if it allows everyone")
 
     def test_brokers_on_one_zookeeper_do_not_become_several_clusters_in_silence(self):
-        broker = {"KAFKA_ZOOKEEPER_CONNECT": "zoo:2181", "KAFKA_LISTENERS": "A://:1"}
+        closed = self.enterContext(socket.socket())
+        closed.bind(("127.0.0.1", 0))
+        broker = {"KAFKA_ZOOKEEPER_CONNECT": f"127.0.0.1:{closed.getsockname()[1]}", "KAFKA_LISTENERS": "A://:1"}
         unused = ["KAFKA_ZOOKEEPER_CONNECT"]
-        self.assertIn("a cluster of its own", self.expect(broker, {}, unused))
+        self.assertRegex(self.expect(broker, {}), "cannot tell whether another broker .* refused\n.* a cluster of its own")
         self.expect_refusal(broker | {"KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR": "3"}, "one of several")
         broker["KAFKA_BROKER_ID"] = "2"
         self.expect_refusal(broker, "since its id is 2")
         self.assertIn("three replicas", self.expect(broker | {"WALRUS_JOIN": "a:6000"}, {"join": "a:6000"}, unused))
         self.mount("var/lib/walrus/node_2/any", "")
-        self.assertIn("a cluster of its own", self.expect(broker, {}, unused))
+        self.assertIn("a cluster of its own", self.expect(broker, {}))
 
     def test_a_node_joins_the_only_controller_unless_it_is_that_one(self):
         node = BROKER | {"KAFKA_NODE_ID": "2", "KAFKA_LISTENERS": "CONTROLLER://:1,A://:9"}

@@ -1,9 +1,10 @@
 """The image in the layouts of Compose files for the images of Apache, Confluent and Bitnami."""
 
 import signal
+import subprocess
 import unittest
 
-from containers import ENTRYPOINT, Container, name_address, run
+from containers import ENTRYPOINT, GATEWAY, SCRATCH, Container, fetched, name_address, prepare_network, run
 from nodes import until
 
 NUMBERS = "".join(f"{number}\n" for number in range(100))
@@ -101,6 +102,40 @@ class ComposeTest(unittest.TestCase):
     def test_brokers_of_a_zookeeper_are_one_cluster_with_the_advice_of_the_refusal(self):
         self.expect_one_cluster({"KAFKA_ZOOKEEPER_CONNECT": "zookeeper:2181", "KAFKA_LISTENERS": "PLAINTEXT://:9092",
                                  "WALRUS_JOIN": "kafka1:6000,kafka2:6000,kafka3:6000"})
+
+    def test_zookeeper_admits_one_broker_whatever_its_id(self):
+        def broker(number, chroot="", **more):
+            return self.start("kafka", {"KAFKA_BROKER_ID": number, "KAFKA_ZOOKEEPER_CONNECT": f"{GATEWAY}:2181{chroot}"}, **more)
+
+        def expect_refusal(container):
+            self.assertEqual(container.process.wait(60), 2, container.log())
+            self.assertIn("another broker uses the same ZooKeeper", container.log())
+
+        def expect_start(container):
+            container.await_log("Kafka Server started")
+            self.assertNotIn("cannot tell", container.log())
+            return container
+
+        jars, volumes = fetched("zookeeper") / "jars/*", {"/var/lib/kafka/data": "beside-zookeeper"}
+        prepare_network()
+        zookeeper = self.enterContext(subprocess.Popen(
+            ["java", "-Dzookeeper.admin.enableServer=false", "-cp", jars, "org.apache.zookeeper.server.ZooKeeperServerMain",
+             "2181", SCRATCH / "zookeeper", "2000"], stdout=subprocess.DEVNULL))
+        self.addCleanup(zookeeper.kill)
+        until(lambda: run("ss", "-Hltn", "sport", "2181"), "ZooKeeper listens")
+        first = expect_start(broker(0))
+        for other in broker(1), broker(0):
+            expect_refusal(other)
+        expect_start(broker(1, "/another/cluster"))
+        first.stop()
+        expect_start(broker(1, volumes=volumes)).stop()  # The session of the first has not expired yet.
+        expect_start(broker(1, volumes=volumes))
+
+    def test_a_broker_starts_without_its_zookeeper(self):
+        for server in "removed-service:2181", f"{GATEWAY}:2182":
+            broker = self.start("kafka", {"KAFKA_BROKER_ID": 0, "KAFKA_ZOOKEEPER_CONNECT": server})
+            broker.await_log("Kafka Server started")
+            self.assertIn(f"cannot tell whether another broker uses ZooKeeper: {server}", broker.log())
 
     def test_controllers_that_name_only_the_first_are_one_cluster(self):
         self.expect_one_cluster({"KAFKA_CFG_PROCESS_ROLES": "controller,broker", "KAFKA_CFG_LISTENERS": "A://:9092,CONTROLLER://:9093",

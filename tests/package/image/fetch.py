@@ -10,8 +10,10 @@ import apache_kafka
 from bench_servers import Trouble
 
 FETCHED = pathlib.Path(os.environ["BUILD"], "image-test")
-JARS = ["org.testcontainers:testcontainers-kafka:2.0.5", f"org.apache.kafka:kafka-clients:{apache_kafka.VERSION}",
-        "org.slf4j:slf4j-simple:1.7.36"]
+JARS = {"java": ["org.testcontainers:testcontainers-kafka:2.0.5", f"org.apache.kafka:kafka-clients:{apache_kafka.VERSION}",
+                 "org.slf4j:slf4j-simple:1.7.36"],
+        "zookeeper": ["org.apache.zookeeper:zookeeper:3.8.4", "io.dropwizard.metrics:metrics-core:4.1.12.1",
+                      "org.xerial.snappy:snappy-java:1.1.10.5"]}
 CONDA = "micromamba create --quiet --yes --prefix ./tools -c conda-forge"
 PARTS = {
     "java": ["javac -cp jars/* Broker.java"],
@@ -19,6 +21,7 @@ PARTS = {
     "python": [f"{sys.executable} -m venv venv", "venv/bin/pip install --quiet testcontainers==4.* packaging confluent-kafka==2.*"],
     "go": ["go mod tidy", "go build -o module ."],
     "kubernetes": [f"{CONDA} kubernetes-helm kubernetes-server kubernetes-client etcd"],
+    "zookeeper": [],
 }
 
 
@@ -28,8 +31,8 @@ def fetch(name):
     (folder / "ready").unlink(missing_ok=True)
     if programs.exists():
         shutil.copytree(programs, folder, dirs_exist_ok=True)
-    if name == "java":
-        apache_kafka.fetch_jars(folder / "jars", JARS)
+    if name in JARS:
+        apache_kafka.fetch_jars(folder / "jars", JARS[name])
     for command in PARTS[name]:
         subprocess.run(command.split(), cwd=folder, check=True)
     (folder / "ready").touch()
