@@ -12,6 +12,22 @@ spec:
   selector:
     matchLabels: {app.kubernetes.io/name: walrus}
 ---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: walrus-check-replicas
+rules:
+  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [walrus], verbs: [get]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: walrus-check-replicas
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: walrus-check-replicas}
+subjects:
+  - {kind: ServiceAccount, name: "default"}
+---
 apiVersion: v1
 kind: Service
 metadata:
@@ -70,6 +86,75 @@ spec:
           nodeTaintsPolicy: Honor  # a machine that takes no pod does not count as the emptiest
           labelSelector:
             matchLabels: {app.kubernetes.io/name: walrus}
+      initContainers:
+        - name: check-replicas
+          image: walrus:0.3.0-dev
+          imagePullPolicy: IfNotPresent
+          terminationMessagePolicy: FallbackToLogsOnError  # the pod's status says why it has exited
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          resources: {"requests":{"cpu":"2","memory":"1Gi"}}
+          command:
+            - bash
+            - -c
+            - |
+              # shellcheck shell=bash
+              # api_get PATH [QUERY]: prints what Kubernetes' API has at this path. The client is openssl, since the image has no other for HTTPS.
+              api_get() {
+                local credentials=/etc/walrus/api host=$$KUBERNETES_SERVICE_HOST response
+                local verify=(-verify_ip "$$host")
+                case $$host in
+                  *:*) host=[$$host] ;;
+                  *[!0-9.]*) verify=(-verify_hostname "$$host") ;;
+                esac
+                # HTTP/1.0 has no chunks.
+                response=$$(
+                  printf '%s\r\n' "GET $$1?pretty=false&$${2:-} HTTP/1.0" "Host: $$host" "Authorization: Bearer $$(<"$$credentials/token")" '' |
+                    timeout 10 openssl s_client -quiet -verify_quiet -verify_return_error "$${verify[@]}" \
+                      -CAfile "$$credentials/ca.crt" -no-CApath -no-CAstore -connect "$$host:$$KUBERNETES_SERVICE_PORT"
+                ) || true
+                [[ $$response == HTTP/1.?\ 200* ]] || { echo "GET $$1 has failed: $${response#*$$'\r\n\r\n'}" >&2 && return 1; }
+                echo "$${response#*$$'\r\n\r\n'}"
+              }
+              #!/bin/bash
+              # check-replicas NAME FILE: fails if the StatefulSet NAME is new and has too few pods for the volumes that an earlier one has left.
+              # FILE is on this pod's volume, and has the uid of the last StatefulSet that passed. The chart puts api.sh before this script.
+              set -eu
+              name=$$1 file=$$2
+              # A node must be able to restart while Kubernetes' API is down.
+              failures=0
+              until stateful_set=$$(api_get "/apis/apps/v1/namespaces/$$NAMESPACE/statefulsets/$$name") &&
+                claims=$$(api_get "/api/v1/namespaces/$$NAMESPACE/persistentvolumeclaims" "labelSelector=app.kubernetes.io/name=$$name"); do
+                ((++failures < 3)) || { echo "check-replicas: cannot ask Kubernetes, so the node starts without this check" >&2 && exit 0; }
+                sleep 1
+              done
+              # The first uid is the StatefulSet's own, and its spec comes before its status.
+              first_value() { [[ $$stateful_set =~ \"$$1\":\"?([0-9a-f-]+) ]] && echo "$${BASH_REMATCH[1]}"; }
+              uid=$$(first_value uid)
+              replicas=$$(first_value replicas)
+              ready=$$(first_value readyReplicas) || ready=0
+              last=$$(echo "$$claims" | grep -oP "\"name\":\"data-$$name-\K[0-9]+(?=\")" | sort -n | tail -n 1)
+              # A claim that is left over from a removed node must not stop a cluster that runs, or has run, under this StatefulSet.
+              ! grep -qsxF "$$uid" "$$file" || exit 0
+              if ((ready == 0 && last >= replicas)); then
+                echo "check-replicas: the volumes belong to a cluster of $$((last + 1)) nodes, but replicas is $$replicas: set replicas=$$((last + 1))." \
+                  "If node $$((last + 1)) was removed or has never joined, delete the claim data-$$name-$$last instead" >&2
+                exit 1
+              fi
+              echo "$$uid" >"$$file" || true # a node starts on a full disk, too
+            - check-replicas
+          args: [walrus, /var/lib/walrus/statefulset-uid]
+          env:
+            - name: NAMESPACE
+              valueFrom:
+                fieldRef: {fieldPath: metadata.namespace}
+          volumeMounts:
+            - {name: api, mountPath: /etc/walrus/api, readOnly: true}
+            - {name: data, mountPath: /var/lib/walrus}
       containers:
         - name: walrusd
           image: walrus:0.3.0-dev
@@ -117,6 +202,12 @@ spec:
               memory: 1Gi
           volumeMounts:
             - {name: data, mountPath: /var/lib/walrus}
+      volumes:
+        - name: api  # only the init containers get a token
+          projected:
+            sources:
+              - serviceAccountToken: {path: token, expirationSeconds: 600}
+              - configMap: {name: kube-root-ca.crt}
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -150,7 +241,8 @@ spec:
     - expression: variables.node <= object.spec.replicas || variables.removed
       messageExpression: >-
         'drain and remove node ' + string(variables.node) + ' before you lower replicas: pod ' + params.metadata.name +
-        ' may have a vote and records. If it has never started, see docs/operating/kubernetes-changes.md'
+        ' may have a vote and records. ' + (oldObject == null ? '' :
+        'If the revision BAD added pods with a wrong value, keep the pods and return to the values of the revision GOOD: helm rollback walrus BAD -n NAMESPACE --no-hooks && helm get values walrus -n NAMESPACE --revision GOOD -o yaml >good.yaml && helm upgrade walrus CHART -n NAMESPACE -f good.yaml --set replicas=' + string(oldObject.spec.replicas) + ' (see docs/operating/kubernetes-changes.md)')
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -181,11 +273,22 @@ spec:
       expression: >-
         !('walrus/guarded' in params.metadata.?annotations.orValue({})) ||
         !oldObject.metadata.?ownerReferences.orValue([]).exists(owner, owner.uid == params.metadata.uid)
+    - name: abandoned  # the pod has the values of an update that never finished, and that has been replaced since
+      expression: >-
+        !(oldObject.metadata.labels[?'controller-revision-hash'].orValue('') in
+        [params.status.?currentRevision.orValue(''), params.status.?updateRevision.orValue('')])
+    - name: others  # the number of pods that are not abandoned
+      expression: >-
+        params.status.?currentReplicas.orValue(0) +
+        (params.status.?currentRevision == params.status.?updateRevision ? 0 : params.status.?updatedReplicas.orValue(0))
   validations:
     # A pod may go if it is scaled away or does not run, if no pod serves anyway, or if all others are available.
+    # Abandoned pods that are not ready do not wait for each other, as long as three or more other pods carry the cluster.
     - expression: >-
         variables.stale || int(oldObject.metadata.name.find('[0-9]+$')) >= params.spec.replicas ||
         !variables.ready && (!variables.running || params.status.?readyReplicas.orValue(0) == 0) ||
+        !variables.ready && variables.abandoned && variables.others >= 3 && params.status.replicas == params.spec.replicas &&
+        params.status.?availableReplicas.orValue(0) >= variables.others ||
         params.status.?availableReplicas.orValue(0) + (variables.ready ? 0 : 1) >= params.spec.replicas
       message: the update waits until all other pods are available
 ---

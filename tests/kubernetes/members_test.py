@@ -1,7 +1,10 @@
 """Growing, shrinking, and the loss of a zone."""
 
+import re
+
+from containers import SCRATCH, run
 from control_plane import ZONE, ZONES
-from release_case import ReleaseCase
+from release_case import CHART, ReleaseCase
 
 
 class MembersTest(ReleaseCase):
@@ -36,6 +39,78 @@ class MembersTest(ReleaseCase):
         self.await_pods(5, never_below=3)
         self.assertEqual(self.kubelet.stopped, ["walrus-4", "walrus-3"])
         self.load.check()
+
+    def await_log(self, words, ordinals):
+        names = [f"walrus-{ordinal}" for ordinal in ordinals]
+        self.until(lambda: all((pod := self.kubelet.pods.get(name)) and words in pod.container.log() for name in names), words)
+
+    def test_a_reinstallation_starts_no_node_until_each_old_volume_has_a_pod(self):
+        self.apply(replicas=5)
+        self.await_pods(5)
+        self.start_load()
+        self.load.stop()
+        self.tool("kubectl", "delete", "-f", "-", input=self.helm("template", replicas=5))
+        self.until(lambda: not self.pods(), "the pods are gone")
+        for replicas in 1, 3:
+            self.apply(replicas=replicas)
+            self.await_log(f"replicas is {replicas}: set replicas=5", range(replicas))
+            self.assertEqual({pod["status"]["phase"] for pod in self.pods().values()}, {"Pending"})
+        self.apply(replicas=5)
+        self.await_pods(5)
+        self.remove(5)  # its claim stays, and must not keep the others from starting
+        self.apply(replicas=4)
+        self.tool("kubectl", "scale", "statefulset/walrus", "--replicas=0")
+        self.until(lambda: not self.pods(), "the cluster has stopped")
+        self.apply(replicas=4)
+        self.await_pods(4)
+        self.load.check()
+
+    def test_a_node_starts_although_it_cannot_check_the_replicas(self):
+        self.tool("kubectl", "create", "rolebinding", "tenant", "--clusterrole=admin", "--user=tenant")
+        self.kubelet.broken = {"walrus-0"}
+        self.helm("install", "--kube-as-user=tenant", admissionPolicies=False, replicas=1)
+        self.tool("kubectl", "delete", "rolebinding", "walrus-check-replicas")
+        self.kubelet.broken = set()
+        self.await_log("is forbidden", [0])
+        self.await_pods(1)
+
+    def test_growing_with_a_wrong_value_is_undone_by_the_command_in_the_refusal(self):
+        self.helm("install")
+        self.await_pods(3)
+        self.start_load()
+        never_ready = {"extraEnv": [{"name": "WALRUS_ADMIN_PORT", "value": "9191"}]}  # these nodes join, so they must not be dropped
+        self.helm("upgrade", replicas=5, **never_ready)
+        self.until(lambda: len(self.nodes()) == 5, "the new nodes have joined")
+        self.assertRaisesRegex(AssertionError, "helm get values walrus .* --set replicas=5 ", self.tool, "helm", "rollback", "walrus", "1")
+        self.take_down("walrus-0")
+        self.follow_manual("helm get values")
+        self.await_writes(rounds=50)
+        self.assertEqual(self.kubelet.stopped, [])
+        self.kubelet.broken = set()
+        self.await_pods(5, never_below=2)
+
+        self.helm("upgrade", replicas=7, settings={"no-such-setting": 1})
+        self.await_log("no-such-setting", [5, 6])
+        with self.assertRaises(AssertionError) as refusal:
+            self.tool("helm", "rollback", "walrus")
+        command = re.search(r"helm rollback walrus BAD .*? --set replicas=7", str(refusal.exception))[0]
+        command = command.replace("NAMESPACE", self.namespace).replace("BAD", "6").replace("GOOD", "1").replace("CHART", str(CHART))
+        run("bash", "-ec", command, env=self.environment, cwd=SCRATCH)
+        self.await_pods(7, never_below=5)
+        self.assertEqual(self.kubelet.stopped, [f"walrus-{ordinal}" for ordinal in (4, 3, 6, 5)])
+        self.load.check()
+
+    def test_new_pods_that_cannot_run_are_scaled_away_before_a_rollback(self):
+        self.helm("install", replicas=1, spreadBy=ZONE)
+        self.await_pods(1)
+        self.kubelet.broken = {"walrus-1", "walrus-2"}
+        self.helm("upgrade", replicas=3, spreadBy=ZONE)
+        self.until(lambda: len(self.pods()) == 3, "the new pods exist")
+        self.assertRaisesRegex(AssertionError, "3 pods are running: drain.* --set replicas=3 ", self.helm, "upgrade", replicas=1)
+        self.assertEqual(list(self.nodes()), [1])
+        self.tool("kubectl", "scale", "statefulset/walrus", "--replicas=1")
+        self.tool("helm", "rollback", "walrus", "1")
+        self.await_pods(1)
 
     def test_six_pods_outlast_the_loss_of_each_zone(self):
         self.helm("install", replicas=6, spreadBy=ZONE)

@@ -52,7 +52,7 @@ class ReleaseCase(unittest.TestCase):
         self.tool("kubectl", "apply", "-f", "-", input=self.helm("template", **values))
 
     def follow_manual(self, words):
-        run("bash", "-ec", from_manual("sh", words), env=self.environment, cwd=SOURCE)
+        run("bash", "-ec", from_manual("sh", words).replace("packaging/helm/walrus", str(CHART)), env=self.environment, cwd=SCRATCH)
 
     def cli(self, *words, pod="walrus-0"):
         done = self.kubelet.pods[pod].container.execute("env", *self.login, "walrus-cli", *words)

@@ -8,6 +8,7 @@ image:
 replicas: 3                # drain and remove a node before you lower it
 minReadySeconds: 30        # how long a restarted pod must be ready before the next one stops
 admissionPolicies: true    # hold back updates and rollbacks that would cost the majority. They need rights outside the namespace
+checkReplicas: true        # after a reinstallation, start no node while replicas is too low for the old volumes. It needs a Role
 storage:                   # a later change takes the steps of docs/operating/kubernetes-changes.md
   size: 20Gi
   className: ""            # default: the cluster's

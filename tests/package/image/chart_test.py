@@ -67,7 +67,8 @@ class ChartTest(unittest.TestCase):
                     variables[each["name"]] = (fields | SECRETS)[key]
                 case _:
                     variables[each["name"]] = re.sub(r"\$\((\w+)\)", lambda found: variables[found[1]], each["value"])
-        volumes = {"data": f"{self.id()}-{ordinal}"} | {each["name"]: each["secret"]["secretName"] for each in pod.get("volumes", [])}
+        volumes = {each["name"]: each["secret"]["secretName"] for each in pod["volumes"] if "secret" in each}
+        volumes["data"] = f"{self.id()}-{ordinal}"
         container = Container(name, variables, ENTRYPOINT + wanted.get("args", []), {9094: 30092 + ordinal},
                               {mount["mountPath"]: volumes[mount["name"]] for mount in wanted["volumeMounts"]}, read_only=True)
         name_address(container.address, f"{name}.walrus-nodes.shop.svc")

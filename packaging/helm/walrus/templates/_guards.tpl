@@ -47,3 +47,14 @@ name. Its request is then told from those of kubectl and of the garbage collecto
     - name: running
       expression: oldObject.status.?containerStatuses.orValue([]).exists(c, c.name == 'walrusd' && has(c.state.running))
 {{- end }}
+
+{{/* The end of a refusal of fewer replicas. Takes the root and the number of pods that there are.
+Helm 3 computes an upgrade from the last revision even if that was a refused rollback, so the command first returns to the one that runs. */}}
+{{- define "walrus.undoAdvice" }}
+{{- $release := (first .).Release.Name -}}
+If the revision BAD added pods with a wrong value, keep the pods and return to the values of the revision GOOD:
+{{- "" }} helm rollback {{ $release }} BAD -n NAMESPACE --no-hooks &&
+{{- "" }} helm get values {{ $release }} -n NAMESPACE --revision GOOD -o yaml >good.yaml &&
+{{- "" }} helm upgrade {{ $release }} CHART -n NAMESPACE -f good.yaml --set replicas={{ last . }}
+{{- "" }} (see docs/operating/kubernetes-changes.md)
+{{- end }}

@@ -49,3 +49,17 @@ data: {{ pick .Values.storage "size" "className" | toJson }}
 wal: {{ toJson .Values.storage.wal }}
 {{- end }}
 {{- end }}
+
+{{/* An init container that may ask Kubernetes' API, up to its arguments. Takes the root and the name of its script. */}}
+{{- define "walrus.initContainer" }}
+{{- $root := first . -}}
+- name: {{ last . }}
+  {{- include "walrus.container" $root | trim | nindent 2 }}
+  resources: {{ toJson $root.Values.resources }}
+  command:
+    - bash
+    - -c
+    - |
+      {{- print ($root.Files.Get "scripts/api.sh") ($root.Files.Get (print "scripts/" (last .))) | replace "$" "$$" | replace "\n\n" "\n" | trim | nindent 6 }}
+    - {{ last . }}
+{{- end }}

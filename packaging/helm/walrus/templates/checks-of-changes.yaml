@@ -12,7 +12,7 @@
 {{- if and (not .ready) (eq (int $exit.exitCode) 4) (contains "was removed" (toString $exit.message)) }}{{ $removed = true }}{{ end }}
 {{- end }}
 {{- if not $removed }}
-{{- fail (printf "%d pods are running: drain and remove node %d before you lower replicas, and first any later node. Or keep replicas=%d. For a pod that has never started, see docs/operating/kubernetes-changes.md" $running (add1 $ordinal) $running) }}
+{{- fail (printf "%d pods are running: drain and remove node %d before you lower replicas, and first any later node. %s" $running (add1 $ordinal) (include "walrus.undoAdvice" (list $ $running))) }}
 {{- end }}
 {{- end }}
 

@@ -23,7 +23,8 @@ and in the middle of an update. docs/internals/adr/0069 has the reasons. */}}
     - expression: variables.node <= object.spec.replicas || variables.removed
       messageExpression: >-
         'drain and remove node ' + string(variables.node) + ' before you lower replicas: pod ' + params.metadata.name +
-        ' may have a vote and records. If it has never started, see docs/operating/kubernetes-changes.md'
+        ' may have a vote and records. ' + (oldObject == null ? '' :
+        '{{ include "walrus.undoAdvice" (list . "' + string(oldObject.spec.replicas) + '") }}')
 {{- template "walrus.policy" (list . "wait-for-replicas" (printf "name: %s" $name)) }}
   paramKind: {apiVersion: apps/v1, kind: StatefulSet}
   {{- template "walrus.matchRestarts" . }}
@@ -31,11 +32,22 @@ and in the middle of an update. docs/internals/adr/0069 has the reasons. */}}
       expression: >-
         !('walrus/guarded' in params.metadata.?annotations.orValue({})) ||
         !oldObject.metadata.?ownerReferences.orValue([]).exists(owner, owner.uid == params.metadata.uid)
+    - name: abandoned  # the pod has the values of an update that never finished, and that has been replaced since
+      expression: >-
+        !(oldObject.metadata.labels[?'controller-revision-hash'].orValue('') in
+        [params.status.?currentRevision.orValue(''), params.status.?updateRevision.orValue('')])
+    - name: others  # the number of pods that are not abandoned
+      expression: >-
+        params.status.?currentReplicas.orValue(0) +
+        (params.status.?currentRevision == params.status.?updateRevision ? 0 : params.status.?updatedReplicas.orValue(0))
   validations:
     # A pod may go if it is scaled away or does not run, if no pod serves anyway, or if all others are available.
+    # Abandoned pods that are not ready do not wait for each other, as long as three or more other pods carry the cluster.
     - expression: >-
         variables.stale || int(oldObject.metadata.name.find('[0-9]+$')) >= params.spec.replicas ||
         !variables.ready && (!variables.running || params.status.?readyReplicas.orValue(0) == 0) ||
+        !variables.ready && variables.abandoned && variables.others >= 3 && params.status.replicas == params.spec.replicas &&
+        params.status.?availableReplicas.orValue(0) >= variables.others ||
         params.status.?availableReplicas.orValue(0) + (variables.ready ? 0 : 1) >= params.spec.replicas
       message: the update waits until all other pods are available
 {{- template "walrus.policy" (list . "wait-for-pods" $ownPods) }}

@@ -1,6 +1,8 @@
 {{- $secrets := dict "tls" (include "walrus.tlsSecret" .) "client-ca" .Values.tls.clientCaSecret "bucket-ca" .Values.bucket.caSecret "mirrors" .Values.mirrorSecret "oidc" .Values.oidcSecret }}
 {{- $claims := include "walrus.claims" . | fromYaml }}
-{{- $readsRack := eq (include "walrus.rackSource" .) "api" -}}
+{{- $readsRack := eq (include "walrus.rackSource" .) "api" }}
+{{- $checksReplicas := dig "checkReplicas" true .Values.AsMap }}
+{{- $asksApi := or $readsRack $checksReplicas -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -41,15 +43,23 @@ spec:
           labelSelector:
             matchLabels: {{ include "walrus.selector" $ }}
         {{- end }}
-      {{- if $readsRack }}
+      {{- if $asksApi }}
       initContainers:
-        - name: read-rack
-          {{- include "walrus.container" . | trim | nindent 10 }}
-          command: [bash, -c, {{ include "walrus.literal" (.Files.Get "scripts/read-rack") }}, read-rack]
-          args: [{{ quote .Values.spreadBy }}, /etc/walrus/api, /etc/walrus/rack/name]
+      {{- end }}
+      {{- if $checksReplicas }}
+        {{- include "walrus.initContainer" (list . "check-replicas") | nindent 8 }}
+          args: [{{ include "walrus.name" . }}, /var/lib/walrus/statefulset-uid]
+          env:
+            {{- include "walrus.fromField" (list "NAMESPACE" "metadata.namespace") | trim | nindent 12 }}
+          volumeMounts:
+            - {name: api, mountPath: /etc/walrus/api, readOnly: true}
+            - {name: data, mountPath: /var/lib/walrus}
+      {{- end }}
+      {{- if $readsRack }}
+        {{- include "walrus.initContainer" (list . "read-rack") | nindent 8 }}
+          args: [{{ quote .Values.spreadBy }}, /etc/walrus/rack/name]
           env:
             {{- include "walrus.fromField" (list "MACHINE" "spec.nodeName") | trim | nindent 12 }}
-          resources: {{ toJson .Values.resources }}
           volumeMounts:
             - {name: api, mountPath: /etc/walrus/api, readOnly: true}
             - {name: rack, mountPath: /etc/walrus/rack}
@@ -101,7 +111,7 @@ spec:
             {{- range .Values.extraVolumeMounts }}
             - {{ toJson . }}
             {{- end }}
-      {{- if or (compact (values $secrets)) $readsRack .Values.extraVolumes }}
+      {{- if or (compact (values $secrets)) $asksApi .Values.extraVolumes }}
       volumes:
         {{- range $name, $secret := $secrets }}
         {{- if $secret }}
@@ -116,7 +126,9 @@ spec:
         {{- end }}
         {{- if $readsRack }}
         - {name: rack, emptyDir: {}}
-        - name: api  # only the init container gets a token
+        {{- end }}
+        {{- if $asksApi }}
+        - name: api  # only the init containers get a token
           projected:
             sources:
               - serviceAccountToken: {path: token, expirationSeconds: 600}

@@ -1,0 +1,21 @@
+{{- /* Lets the init container check-replicas compare the StatefulSet with the claims. */}}
+{{- if dig "checkReplicas" true .Values.AsMap }}
+{{- $name := include "walrus.name" . }}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}-check-replicas
+  {{- template "walrus.labels" . }}
+rules:
+  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [get]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}-check-replicas
+  {{- template "walrus.labels" . }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-check-replicas}
+subjects:
+  - {kind: ServiceAccount, name: {{ include "walrus.serviceAccount" . | default "default" | quote }}}
+{{- end }}
