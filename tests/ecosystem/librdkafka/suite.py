@@ -22,6 +22,9 @@ AT_ONCE = 8  # most tests wait most of the time
 TIMEOUT_MULTIPLIER = 3
 # These measure time or need a certain speed, and 0081 adds users.
 ALONE = ("0011_produce_batch", "0055_producer_latency", "0127_fetch_queue_backoff", "0174_share_consumer_concurrency", "0081_admin")
+# If a ListOffsets waits behind a Fetch until its partition is revoked, librdkafka repeats it and fetches that partition again, even after
+# close(). In this test the closed consumer then auto-creates the topics that the test deletes. A short wait of the Fetch avoids that.
+CLIENT_SETTINGS = {"0033_regex_subscribe": "fetch.wait.max.ms=10\n"}
 
 
 class Run(NamedTuple):
@@ -81,13 +84,16 @@ def judge(run: Run, code: int, output: str) -> Outcome:
 
 
 def execute(run: Run, folder: pathlib.Path) -> Outcome:
+    log = folder / (re.sub(r"\W+", "-", str(run)).strip("-") + ".log")
+    settings = log.with_suffix(".conf")
+    settings.write_text(f"bootstrap.servers={os.environ['BOOTSTRAP']}\ntest.timeout.multiplier={TIMEOUT_MULTIPLIER}\n"
+                        + CLIENT_SETTINGS.get(run.test, ""))
     # Nothing else is inherited: variables such as $CI make the suite skip tests, and others name servers to dial.
     environment = {key: os.environ[key] for key in ("PATH", "JAVA_HOME") if key in os.environ} | {
         "TESTS": run.test, "SUBTESTS": run.subtests, "TEST_SCENARIO": SCENARIO, "TEST_KAFKA_VERSION": "4.4.0",
         "TEST_CONSUMER_GROUP_PROTOCOL": "consumer" if VARIANT == "consumer" else "classic",
-        "RDKAFKA_TEST_CONF": str(folder / "test.conf"), "KAFKA_PATH": str(KAFKA), "BROKERS": os.environ["BOOTSTRAP"],
+        "RDKAFKA_TEST_CONF": str(settings), "KAFKA_PATH": str(KAFKA), "BROKERS": os.environ["BOOTSTRAP"],
         "LD_LIBRARY_PATH": f"{SOURCE}/src:{SOURCE}/src-cpp"}
-    log = folder / (re.sub(r"\W+", "-", str(run)).strip("-") + ".log")
     began = time.monotonic()
     with log.open("w") as output:
         code = subprocess.call(["./test-runner", "-p1"], cwd=TESTS, env=environment, stdin=subprocess.DEVNULL, stdout=output,
@@ -119,7 +125,6 @@ def main() -> None:
     for each in left_out:
         print(f"left out {each.test} {each.subtest}".strip() + f": {each.reason}", flush=True)
     folder = pathlib.Path(tempfile.mkdtemp(prefix=f"logs-{VARIANT}-", dir=HERE))
-    (folder / "test.conf").write_text(f"bootstrap.servers={os.environ['BOOTSTRAP']}\ntest.timeout.multiplier={TIMEOUT_MULTIPLIER}\n")
     with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:  # the late tests are the long ones
         outcomes = list(pool.map(lambda run: execute(run, folder), [run for run in reversed(runs) if run.test not in ALONE]))
     outcomes += [execute(run, folder) for run in runs if run.test in ALONE]
