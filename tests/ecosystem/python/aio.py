@@ -135,8 +135,12 @@ async def administer() -> None:
         await admin.create_partitions({topic: NewPartitions(3)})
         resource = ConfigResource(ConfigResourceType.TOPIC, topic, {"retention.ms": "7200000"})
         await admin.alter_configs([resource])
-        answers = await admin.describe_configs([ConfigResource(ConfigResourceType.TOPIC, topic, {"retention.ms": ""})])
-        same("retention.ms", answers[0].resources[0][4][0][1], "7200000")
+        for _ in range(PATIENCE * 10):  # another node may answer, which learns of the change a little later
+            answers = await admin.describe_configs([ConfigResource(ConfigResourceType.TOPIC, topic, {"retention.ms": ""})])
+            if (retention := answers[0].resources[0][4][0][1]) != "3600000":
+                break
+            await asyncio.sleep(0.1)
+        same("retention.ms", retention, "7200000")
         async with producer() as sender:
             for number in range(10):
                 await sender.send(topic, str(number).encode(), partition=0)
