@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
+#include <map>
 #include <set>
 #include <thread>
 #include <utility>
@@ -102,11 +103,19 @@ void add_problems_of_members(OrderedJson& problems, const OrderedJson& members) 
 
 /// A warning about the racks, if any node has one. Not listed as a problem: the cluster does the best it can.
 std::string rack_warning(const OrderedJson& nodes) {
-  std::set<std::string> racks;
-  for (const OrderedJson& node : nodes) racks.insert(node.value("rack", std::string()));
+  std::map<std::string, std::size_t> racks;  // the number of nodes in each
+  for (const OrderedJson& node : nodes) ++racks[node.value("rack", std::string())];
   if (racks.erase("") > 0 && !racks.empty()) return "Some nodes have no --rack; they count as one rack.";
-  if (racks.empty() || racks.size() >= 3) return {};
-  return fmt::format("The nodes stand in {} racks; it takes 3 to bear the loss of any one.", racks.size());
+  if (racks.empty()) return {};
+  if (racks.size() < 3) {
+    return fmt::format("The nodes stand in {} racks; it takes 3 to bear the loss of any one.", racks.size());
+  }
+  const std::size_t majority = std::min<std::size_t>(nodes.size(), limits::kMaxVoters) / 2 + 1;
+  for (const auto& [rack, count] : racks) {
+    if (nodes.size() - count >= majority) continue;
+    return fmt::format("Without rack {} the Raft voters have no majority; add a node in another rack.", rack);
+  }
+  return {};
 }
 
 std::string size_text(std::uint64_t bytes) {
