@@ -7,6 +7,7 @@ import os
 import pathlib
 import signal
 import subprocess
+import threading
 import unittest
 
 from fetch import FETCHED
@@ -17,6 +18,7 @@ SCRATCH = pathlib.Path("/run")
 ENTRYPOINT = ["/opt/walrus/bin/walrus-start"]
 GATEWAY = "192.0.2.254"
 NUMBERS = itertools.count(1)
+OWNERS, OWNERS_LOCK = {}, threading.Lock()  # the container of each address's last byte, oldest first
 
 
 def run(*words, **how):
@@ -43,22 +45,35 @@ def name_address(address, name):
     hosts.write_text(f"{address} {name}\n" + "".join(line for line in hosts.read_text().splitlines(True) if line.split()[1] != name))
 
 
+def lease_network(container):
+    """Returns a network namespace and its address. When all addresses are taken, the oldest container that has exited loses its own."""
+    with OWNERS_LOCK:
+        if (number := len(OWNERS) + 1) < 254:
+            run("sh", "-ec", f"""ip netns add c{number}; ip link add c{number} master bridge0 up type veth peer name eth0 netns c{number}
+                ip -n c{number} address add 192.0.2.{number}/24 dev eth0
+                ip -n c{number} link set eth0 up; ip -n c{number} link set lo up""")
+        else:
+            number = next(number for number, owner in OWNERS.items() if owner.process and not owner.running())
+            former, hosts = OWNERS.pop(number), SCRATCH / "hosts"
+            former.network = None  # it cannot start again
+            hosts.write_text("".join(line for line in hosts.read_text().splitlines(True) if line.split()[0] != former.address))
+        OWNERS[number] = container
+    return f"c{number}", f"192.0.2.{number}"
+
+
 class Container:
     """`ports` maps a port inside to the published port on 127.0.0.1. `volumes` maps a path inside to a volume's name."""
 
     def __init__(self, hostname, environment, command=ENTRYPOINT, ports=(), volumes=(), read_only=False, user="10001:10001"):
         prepare_network()
-        number = next(NUMBERS)
         self.hostname, self.command, self.ports, self.user = hostname, command, dict(ports), user
         self.environment = {"PATH": "/opt/walrus/bin:/usr/local/bin:/usr/sbin:/usr/bin", "HOSTNAME": hostname} | environment
-        self.network, self.address, self.folder = f"c{number}", f"192.0.2.{number}", SCRATCH / f"c{number}"
+        self.folder = SCRATCH / f"c{next(NUMBERS)}"
         self.root, self.process, self.relays = self.folder / "root", None, []
+        self.network, self.address = lease_network(self)
         run("sh", "-ec", f"""mkdir {self.folder}; cd {self.folder}; mkdir root upper work; touch log
             mount -t overlay -o "lowerdir=$0,upperdir=upper,workdir=work" none root
-            mount --bind /etc/hosts root/etc/hosts
-            ip netns add c{number}; ip link add c{number} master bridge0 up type veth peer name eth0 netns c{number}
-            ip -n c{number} address add {self.address}/24 dev eth0
-            ip -n c{number} link set eth0 up; ip -n c{number} link set lo up""", IMAGE)
+            mount --bind /etc/hosts root/etc/hosts""", IMAGE)
         for path, name in dict(volumes).items():
             os.makedirs(f"{self.root}{path}", exist_ok=True)
             if not (SCRATCH / name).exists():  # a new volume begins as the image's directory
