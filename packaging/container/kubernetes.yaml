@@ -12,6 +12,13 @@ spec:
   selector:
     matchLabels: {app.kubernetes.io/name: walrus}
 ---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: walrus-provision
+data:
+  currentJob: none  # any other provisioning Job is outdated, and stops
+---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -19,6 +26,7 @@ metadata:
 rules:
   - {apiGroups: [apps], resources: [statefulsets], resourceNames: [walrus], verbs: [get]}
   - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [walrus-provision], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -104,6 +112,7 @@ spec:
             - |
               # shellcheck shell=bash
               # api_get PATH [QUERY]: prints what Kubernetes' API has at this path. The client is openssl, since the image has no other for HTTPS.
+              # The status is 2 if the API denies access, and 1 after any other failure.
               api_get() {
                 local credentials=/etc/walrus/api host=$$KUBERNETES_SERVICE_HOST response
                 local verify=(-verify_ip "$$host")
@@ -117,7 +126,11 @@ spec:
                     timeout 10 openssl s_client -quiet -verify_quiet -verify_return_error "$${verify[@]}" \
                       -CAfile "$$credentials/ca.crt" -no-CApath -no-CAstore -connect "$$host:$$KUBERNETES_SERVICE_PORT"
                 ) || true
-                [[ $$response == HTTP/1.?\ 200* ]] || { echo "GET $$1 has failed: $${response#*$$'\r\n\r\n'}" >&2 && return 1; }
+                if [[ $$response != HTTP/1.?\ 200* ]]; then
+                  echo "GET $$1 has failed: $${response#*$$'\r\n\r\n'}" >&2
+                  [[ $$response != HTTP/1.?\ 40[13]* ]] || return 2
+                  return 1
+                fi
                 echo "$${response#*$$'\r\n\r\n'}"
               }
               #!/bin/bash
@@ -125,11 +138,23 @@ spec:
               # FILE is on this pod's volume, and has the uid of the last StatefulSet that passed. The chart puts api.sh before this script.
               set -eu
               name=$$1 file=$$2
-              # A node must be able to restart while Kubernetes' API is down.
+              # exit_unchecked <status of api_get>: a node that has run must be able to restart while Kubernetes' API is down.
+              # An empty volume could begin a second cluster, and a missing right would turn the check off for good.
+              exit_unchecked() {
+                local data
+                data=$$(find "$${file%/*}" -mindepth 1 -maxdepth 1 -type d ! -name lost+found ! -name '.*')
+                if [[ $$data && ($$1 != 2 || -e $$file) ]]; then
+                  echo "check-replicas: cannot ask Kubernetes, so the node starts without this check" >&2 && exit 0
+                fi
+                echo "check-replicas: this volume is empty or was never checked. The pod must reach Kubernetes' API, with the rights to get the" \
+                  "StatefulSet and list PersistentVolumeClaims (RoleBinding $$name-check-replicas). To start unchecked, set checkReplicas: false" >&2
+                exit 1
+              }
               failures=0
               until stateful_set=$$(api_get "/apis/apps/v1/namespaces/$$NAMESPACE/statefulsets/$$name") &&
                 claims=$$(api_get "/api/v1/namespaces/$$NAMESPACE/persistentvolumeclaims" "labelSelector=app.kubernetes.io/name=$$name"); do
-                ((++failures < 3)) || { echo "check-replicas: cannot ask Kubernetes, so the node starts without this check" >&2 && exit 0; }
+                status=$$?
+                ((++failures < 3)) || exit_unchecked $$status
                 sleep 1
               done
               # The first uid is the StatefulSet's own, and its spec comes before its status.

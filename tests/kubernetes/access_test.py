@@ -72,6 +72,27 @@ class AccessTest(ReleaseCase):
         self.cli("put", "orders#7", "again")
         self.assertEqual(self.cli("get", "orders#5"), "kept\n")
 
+    def test_revoked_access_stays_revoked_when_older_jobs_run_late(self):
+        self.set_secret("admin", {"username": "admin", "password": "secret"})
+        self.log_in("admin", "secret")
+        values = {"replicas": 1, "users": {"adminSecret": "admin"}}
+        grant = {"user": "bob", "operations": ["read", "write", "AlterConfigs"], "resource": "topic", "name": "orders"}
+        deny = grant | {"operations": ["delete"], "deny": True}
+        self.helm("install", provisioning={"users": [{"name": "bob", "secret": "admin"}], "acls": [grant]}, **values)
+        late = {"users": [{"name": "late", "secret": "late"}], "acls": [grant]}
+        for asks_api in True, False:
+            job = self.helm("template", "--show-only=templates/provisioning.yaml", provisioning=late, checkReplicas=asks_api, **values)
+            self.tool("kubectl", "apply", "--server-side", "--field-manager=helm", "-f", "-", input=job)
+        revoked = [acl | {"operations": ["all"], "absent": True} for acl in (grant, deny)]
+        self.helm("upgrade", provisioning={"acls": [deny, *revoked]}, **values)
+        self.set_secret("late", {"password": "secret"})
+
+        def stopped_jobs():
+            pods = api(f"{self.objects}/pods")["items"]
+            return {pod["metadata"]["labels"]["job-name"] for pod in pods if "newer values" in str(pod["status"])}
+        self.until(lambda: len(stopped_jobs()) == 2, "both older Jobs stop")
+        self.assertEqual([acl.get("deny") for acl in json.loads(self.cli("acl", "list", "--json")) if acl["user"] == "bob"], [True])
+
     def test_one_open_node_serves_the_host_of_the_ingress_and_a_wrong_topic_fails_the_upgrade(self):
         values = {"replicas": 1, "console": {"ingress": {"host": "console.example", "allowAnonymous": True}}}
         self.helm("install", provisioning={"topics": [{"name": "logs"}]}, **values)

@@ -65,14 +65,22 @@ class MembersTest(ReleaseCase):
         self.await_pods(4)
         self.load.check()
 
-    def test_a_node_starts_although_it_cannot_check_the_replicas(self):
+    def test_only_a_node_that_has_passed_the_check_starts_without_the_right_to_repeat_it(self):
         self.tool("kubectl", "create", "rolebinding", "tenant", "--clusterrole=admin", "--user=tenant")
         self.kubelet.broken = {"walrus-0"}
         self.helm("install", "--kube-as-user=tenant", admissionPolicies=False, replicas=1)
         self.tool("kubectl", "delete", "rolebinding", "walrus-check-replicas")
         self.kubelet.broken = set()
+        self.await_log("set checkReplicas: false", [0])
+        self.assertEqual(self.pods()["walrus-0"]["status"]["phase"], "Pending")
+        self.helm("upgrade", admissionPolicies=False, replicas=1)  # brings the RoleBinding back
+        self.await_pods(1)
+        self.tool("kubectl", "delete", "rolebinding/walrus-check-replicas", "pod/walrus-0")
         self.await_log("is forbidden", [0])
         self.await_pods(1)
+        self.kubelet.pods["walrus-0"].container.execute("rm", "/var/lib/walrus/statefulset-uid", check=True)
+        self.tool("kubectl", "delete", "pod/walrus-0")
+        self.await_log("set checkReplicas: false", [0])
 
     def test_growing_with_a_wrong_value_is_undone_by_the_command_in_the_refusal(self):
         self.helm("install")

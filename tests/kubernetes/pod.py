@@ -67,6 +67,8 @@ class Pod:
                     variables[each["name"]] = fields.get(path, "")
                 case {"secretKeyRef": {"name": name, "key": key}}:
                     variables[each["name"]] = self.secret(name)[key]
+                case {"configMapKeyRef": {"name": name, "key": key}}:
+                    variables[each["name"]] = api(f"{self.objects}/configmaps/{name}")["data"][key]
                 case _:
                     variables[each["name"]] = expand(each.get("value", ""), variables)
         return variables

@@ -51,7 +51,8 @@ class ReleaseCase(unittest.TestCase):
         """As Argo CD does it: no template sees the cluster."""
         self.tool("kubectl", "apply", "-f", "-", input=self.helm("template", **values))
 
-    def follow_manual(self, words):
+    def follow_manual(self, words, **values):
+        (SCRATCH / "values.yaml").write_text(json.dumps({"minReadySeconds": 2} | values))
         run("bash", "-ec", from_manual("sh", words).replace("packaging/helm/walrus", str(CHART)), env=self.environment, cwd=SCRATCH)
 
     def cli(self, *words, pod="walrus-0"):

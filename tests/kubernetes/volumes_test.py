@@ -23,7 +23,7 @@ class VolumesTest(ReleaseCase):
         self.await_pods(3, never_below=3)
         self.until(lambda: min(self.metric("disk_free_bytes")) > 90 << 30, "the nodes see the space")
         self.assertEqual(self.kubelet.stopped, [])
-        self.follow_manual("storage.wal.size")
+        self.follow_manual("storage.wal.size", storage={"size": "100Gi"})
         self.await_pods(3, never_below=2)
         for pod in self.kubelet.pods.values():
             self.assertIn("shard_0", pod.container.execute("ls", "-R", "/var/lib/walrus-wal").stdout)

@@ -96,6 +96,11 @@ class ChartTest(unittest.TestCase):
         self.assertIn("security.protocol=SASL_SSL", self.helm("upgrade", values | {"storage": {}}, *api_server.HELM_FLAGS))
         with self.assertRaisesRegex(AssertionError, "5 pods are running: drain"):
             self.helm("upgrade", {"replicas": 3}, *api_server.HELM_FLAGS)
+        run("helm", "uninstall", "walrus", "-n", "shop", *api_server.HELM_FLAGS, env=self.environment)
+        claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+        for name in "data-walrus-3", "data-walrus-4", "data-walrus-other-7":
+            api_server.call("/api/v1/namespaces/shop/persistentvolumeclaims", {"metadata": {"name": name}, "spec": claim})
+        self.assertRaisesRegex(AssertionError, "replicas is 3: set replicas=5", self.helm, "install", {}, *api_server.HELM_FLAGS)
 
     def test_wrong_values_are_refused_by_name(self):
         for values, words in [({"replica": 5}, "'replica' not allowed"), ({"external": {"type": "NodePort"}}, "let anybody in"),

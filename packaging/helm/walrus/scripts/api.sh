@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # api_get PATH [QUERY]: prints what Kubernetes' API has at this path. The client is openssl, since the image has no other for HTTPS.
+# The status is 2 if the API denies access, and 1 after any other failure.
 api_get() {
   local credentials=/etc/walrus/api host=$KUBERNETES_SERVICE_HOST response
   local verify=(-verify_ip "$host")
@@ -13,6 +14,10 @@ api_get() {
       timeout 10 openssl s_client -quiet -verify_quiet -verify_return_error "${verify[@]}" \
         -CAfile "$credentials/ca.crt" -no-CApath -no-CAstore -connect "$host:$KUBERNETES_SERVICE_PORT"
   ) || true
-  [[ $response == HTTP/1.?\ 200* ]] || { echo "GET $1 has failed: ${response#*$'\r\n\r\n'}" >&2 && return 1; }
+  if [[ $response != HTTP/1.?\ 200* ]]; then
+    echo "GET $1 has failed: ${response#*$'\r\n\r\n'}" >&2
+    [[ $response != HTTP/1.?\ 40[13]* ]] || return 2
+    return 1
+  fi
   echo "${response#*$'\r\n\r\n'}"
 }

@@ -46,8 +46,13 @@
 {{- end }}
 
 {{- else }}
-{{- $claim := printf "data-%s-%d" $name $replicas }}
-{{- if lookup "v1" "PersistentVolumeClaim" .Release.Namespace $claim }}
-{{- fail (printf "the claim %s is of a cluster with more nodes: raise replicas, or delete the claim if its node was removed" $claim) }}
+{{- $nodes := 0 }}
+{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
+{{- if regexMatch (printf "^data-%s-[0-9]+$" $name) .metadata.name }}
+{{- $nodes = regexFind "[0-9]+$" .metadata.name | atoi | add1 | max $nodes }}
+{{- end }}
+{{- end }}
+{{- if gt $nodes $replicas }}
+{{- fail (printf "the volumes belong to a cluster of %d nodes, but replicas is %d: set replicas=%d. If node %d was removed or has never joined, delete the claim data-%s-%d instead" $nodes $replicas $nodes $nodes $name (sub $nodes 1)) }}
 {{- end }}
 {{- end }}

@@ -1,3 +1,19 @@
+{{- /* What identifies an ACL, apart from its operation. */}}
+{{- define "walrus.aclKey" }}
+{{- list .user .resource .name .prefix (empty .deny) (.host | default "*") | toJson }}
+{{- end }}
+
+{{- /* The operations that "all" removes: each one that no other entry asks for. Takes the absent entry and all entries. */}}
+{{- define "walrus.allUnwanted" }}
+{{- $operations := splitList " " "all read write create delete alter describe cluster_action describe_configs alter_configs idempotent_write" }}
+{{- range last . }}
+{{- if and (not .absent) (eq (include "walrus.aclKey" .) (include "walrus.aclKey" (first $))) }}
+{{- range join "," .operations | splitList "," }}{{ $operations = without $operations (snakecase (trim .)) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- join "," $operations }}
+{{- end }}
+
 {{- /* The arguments of scripts/provision. Each value is a word of its own, so no shell reads it. */}}
 {{- define "walrus.provisioningSteps" }}
 {{- $steps := list }}
@@ -21,7 +37,9 @@
 {{- $flags := compact (list (empty .deny | ternary "" "--deny") (empty .host | ternary "" (printf "--host=%s" .host))) }}
 {{- $resource := compact (list (print .resource (empty .prefix | ternary "" "s")) .name .prefix) }}
 {{- range .operations }}
-{{- $steps = append $steps (concat (list (empty $acl.absent | ternary "acl" "no_acl")) $flags (list $acl.user (snakecase .)) $resource) }}
+{{- $operations := snakecase . }}
+{{- if and $acl.absent (eq $operations "all") }}{{ $operations = include "walrus.allUnwanted" (list $acl $.acls) }}{{ end }}
+{{- $steps = append $steps (concat (list (empty $acl.absent | ternary "acl" "no_acl")) $flags (list $acl.user $operations) $resource) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -37,11 +55,24 @@
 {{- $name := include "walrus.name" . }}
 {{- $wanted := .Values.provisioning | default dict }}
 {{- $tls := include "walrus.tlsSecret" . }}
+{{- $asksApi := dig "checkReplicas" true .Values.AsMap }}
+{{- $job := "" }}
 {{- if or $wanted.topics $wanted.users $wanted.acls }}
+{{- $job = printf "%s-%s" $name (list .Values .Chart.Version | toJson | sha256sum | trunc 8) }}
+{{- end }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-provision
+  {{- template "walrus.labels" . }}
+data:
+  currentJob: {{ $job | default "none" }}  # any other provisioning Job is outdated, and stops
+{{- if $job }}
+---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-{{ list .Values .Chart.Version | toJson | sha256sum | trunc 8 }}  # kubectl apply cannot change a Job
+  name: {{ $job }}  # kubectl apply cannot change a Job
   {{- template "walrus.labels" . }}
   annotations:
     helm.sh/hook: post-install,post-upgrade,post-rollback
@@ -59,11 +90,18 @@ spec:
       containers:
         - name: provision
           {{- include "walrus.container" . | trim | nindent 10 }}
-          command: [bash, -c, {{ include "walrus.literal" (.Files.Get "scripts/provision") }}, provision]
+          command: [bash, -c, {{ include "walrus.literal" (print (.Files.Get "scripts/api.sh") (.Files.Get "scripts/provision")) }}, provision]
           args:
             {{- include "walrus.provisioningSteps" $wanted | trim | nindent 12 }}
           env:
             {{- include "walrus.nodeDomain" . | trim | nindent 12 }}
+            - {name: JOB, value: {{ $job }}}
+            - name: CURRENT_JOB
+              valueFrom:
+                configMapKeyRef: {name: {{ $name }}-provision, key: currentJob}
+            {{- if $asksApi }}
+            - {name: CONFIG_MAP, value: {{ $name }}-provision}
+            {{- end }}
             - name: WALRUS_ADDR
               value: {{ include "walrus.join" . | replace ":6000" ":9091" }}
             {{- if $tls }}
@@ -81,13 +119,27 @@ spec:
           resources:
             requests: {cpu: 100m, memory: 64Mi}
             limits: {cpu: "1", memory: 256Mi}
-          {{- if $tls }}
+          {{- if or $tls $asksApi }}
           volumeMounts:
+            {{- if $asksApi }}
+            - {name: api, mountPath: /etc/walrus/api, readOnly: true}
+            {{- end }}
+            {{- if $tls }}
             - {name: tls, mountPath: /etc/walrus/tls, readOnly: true}
+            {{- end }}
       volumes:
+        {{- if $asksApi }}
+        - name: api
+          projected:
+            sources:
+              - serviceAccountToken: {path: token, expirationSeconds: 600}
+              - configMap: {name: kube-root-ca.crt}
+        {{- end }}
+        {{- if $tls }}
         - name: tls
           secret:
             secretName: {{ quote $tls }}
             items: [{key: ca.crt, path: ca.crt}]  # never the nodes' key
+        {{- end }}
           {{- end }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{- /* Lets the init container check-replicas compare the StatefulSet with the claims. */}}
+{{- /* Lets the init container check-replicas compare the StatefulSet with the claims, and a provisioning Job see that it is outdated. */}}
 {{- if dig "checkReplicas" true .Values.AsMap }}
 {{- $name := include "walrus.name" . }}
 apiVersion: rbac.authorization.k8s.io/v1
@@ -9,6 +9,7 @@ metadata:
 rules:
   - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [get]}
   - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-provision], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
