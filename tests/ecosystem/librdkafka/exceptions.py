@@ -15,6 +15,9 @@ LISTED = [
     Listed("0028_long_topicnames", "", "the suite marks it as a known issue of librdkafka"),
     *(Listed(f"0045_subscribe_update_{test}", "", "expects an eager rebalance, and so fails against Apache Kafka, too", variant="consumer")
       for test in ("non_exist_and_partchange", "topic_remove")),
+    Listed("0045_subscribe_many_updates", "do_test_subscribe_many_updates:*with rebalance callback",
+           "has a race: if it unsubscribes and subscribes while a revocation waits for its callback, librdkafka leaves the group "
+           "and never joins again", variant="consumer"),
     Listed("0047_partial_buf_tmout", "", "the suite marks it as a known issue of librdkafka"),
     Listed("0126_oauthbearer_oidc", "", "dials OAuth servers"),
     Listed("0139_offset_validation_mock", "", "uses only the mock cluster"),
