@@ -18,7 +18,7 @@ listener.name.clients.oauthbearer.sasl.server.callback.handler.class={OAUTH}.OAu
 sasl.oauthbearer.expected.audience=walrus
 """
 # The outcome with Kafka, and with Walrus.
-DIFFERENCES = {"no time of issue": (58, 0), "just expired": (0, 58), "ID token": (0, 58), "oversized": (0, 58)}
+DIFFERENCES = {"no time of issue": (58, 0), "just expired": (0, 58), "ID token": (0, 58), "oversized": (0, 58), "'y,,'": (58, 0)}
 
 
 class KafkaWithIssuer(ApacheKafka):
