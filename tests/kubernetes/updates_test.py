@@ -24,7 +24,7 @@ class UpdatesTest(ReleaseCase):
         self.tool("helm", "uninstall", "walrus")
         self.until(lambda: len(self.kubelet.stopped) == 3, "the pods are gone")
         self.kubelet.stopped.clear()
-        self.assertRaisesRegex(AssertionError, "a cluster with more nodes", self.helm, "install", replicas=1)
+        self.assertRaisesRegex(AssertionError, "set replicas=3", self.helm, "install", replicas=1)
         self.helm("install")
         self.await_pods(3)
         self.start_load()
