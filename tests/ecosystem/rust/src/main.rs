@@ -9,6 +9,7 @@ use rdkafka::admin::{
 };
 use rdkafka::client::DefaultClientContext;
 use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer};
+use rdkafka::error::{KafkaError, RDKafkaErrorCode};
 use rdkafka::message::{Header, Headers, Message, OwnedHeaders, OwnedMessage};
 use rdkafka::producer::{FutureProducer, FutureRecord, Producer};
 use rdkafka::{ClientConfig, Offset, TopicPartitionList};
@@ -50,7 +51,11 @@ fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
 }
 
 fn read_one(consumer: &BaseConsumer) -> Option<OwnedMessage> {
-    consumer.poll(SOON).map(|read| read.unwrap().detach())
+    match consumer.poll(SOON)? {
+        // librdkafka reports each failed connection, such as to a killed node among the bootstrap servers, and carries on.
+        Err(KafkaError::MessageConsumption(RDKafkaErrorCode::BrokerTransportFailure)) => None,
+        read => Some(read.unwrap().detach()),
+    }
 }
 
 /// Partition 0 from its first record, or from a time, to its end.
