@@ -21,7 +21,8 @@ ON_WALRUS = "WALRUS_CLI" in os.environ
 AT_ONCE = 8  # most tests wait most of the time
 TIMEOUT_MULTIPLIER = 3
 # These measure time or need a certain speed, and 0081 adds users.
-ALONE = ("0011_produce_batch", "0055_producer_latency", "0127_fetch_queue_backoff", "0174_share_consumer_concurrency", "0081_admin")
+ALONE = ("0011_produce_batch", "0033_regex_subscribe", "0055_producer_latency", "0127_fetch_queue_backoff",
+         "0174_share_consumer_concurrency", "0081_admin")
 # If a ListOffsets waits behind a Fetch until its partition is revoked, librdkafka repeats it and fetches that partition again, even after
 # close(). In this test the closed consumer then auto-creates the topics that the test deletes. A short wait of the Fetch avoids that.
 CLIENT_SETTINGS = {"0033_regex_subscribe": "fetch.wait.max.ms=10\n"}
