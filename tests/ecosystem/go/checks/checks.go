@@ -65,7 +65,7 @@ func (c Client) produce(topic, codec string, records []Record) {
 	producer, err := c.NewProducer(topic, codec)
 	must(err)
 	for _, record := range records {
-		producer.Send(record, must)
+		producer.Send(record, func(_ int64, err error) { must(err) })
 	}
 	must(producer.Close())
 }
@@ -218,15 +218,16 @@ func (c Client) outage() {
 	producer, err := c.NewProducer(topic, "none")
 	must(err)
 	var guard sync.Mutex
-	acknowledged := []string{}
+	acknowledged, offsets := []string{}, map[int64]string{}
 	produce := func(first, end int) {
 		for number := first; number < end; number++ {
 			value := fmt.Sprint(number)
-			producer.Send(Record{Value: []byte(value)}, func(err error) {
+			producer.Send(Record{Value: []byte(value)}, func(offset int64, err error) {
 				guard.Lock()
 				defer guard.Unlock()
 				if err == nil {
 					acknowledged = append(acknowledged, value)
+					offsets[offset] = value
 				} else {
 					log.Print(err)
 				}
@@ -244,14 +245,16 @@ func (c Client) outage() {
 	must(producer.Close())
 	same("acknowledged records", len(acknowledged), 500)
 
-	found, seen := []string{}, map[string]bool{}
-	for _, record := range c.read(topic, time.Time{}) {
+	found := []string{}
+	for offset, record := range c.read(topic, time.Time{}) {
 		value := string(record.Value)
-		// Records without an acknowledgement may be there or not.
-		if slices.Contains(acknowledged, value) && (c.Idempotent || !seen[value]) {
+		if promised, ok := offsets[int64(offset)]; ok {
+			same(fmt.Sprint("the record at offset ", offset), value, promised)
 			found = append(found, value)
+		} else {
+			// An attempt whose response was lost leaves a copy, unless the producer is idempotent.
+			same(fmt.Sprint("an extra record is allowed at offset ", offset), !c.Idempotent && slices.Contains(acknowledged, value), true)
 		}
-		seen[value] = true
 	}
 	same("acknowledged records that were read", found, acknowledged)
 }

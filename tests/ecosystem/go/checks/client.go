@@ -32,7 +32,7 @@ type Record struct {
 // Producer sends in order.
 type Producer interface {
 	// Send calls acknowledged, from any goroutine, when the outcome is known.
-	Send(record Record, acknowledged func(error))
+	Send(record Record, acknowledged func(offset int64, err error))
 	// Close waits for all outcomes.
 	Close() error
 }

@@ -30,12 +30,12 @@ func newProducer(topic, codec string) (checks.Producer, error) {
 	return producer{client}, err
 }
 
-func (p producer) Send(record checks.Record, acknowledged func(error)) {
+func (p producer) Send(record checks.Record, acknowledged func(int64, error)) {
 	sent := &kgo.Record{Partition: int32(record.Partition), Key: record.Key, Value: record.Value, Timestamp: record.Time}
 	for _, header := range record.Headers {
 		sent.Headers = append(sent.Headers, kgo.RecordHeader(header))
 	}
-	p.client.Produce(context.Background(), sent, func(_ *kgo.Record, err error) { acknowledged(err) })
+	p.client.Produce(context.Background(), sent, func(stored *kgo.Record, err error) { acknowledged(stored.Offset, err) })
 }
 
 func (p producer) Close() error {

@@ -60,7 +60,7 @@ func newProducer(topic, codec string) (checks.Producer, error) {
 	}
 	p := producer{connected, topic, &sync.WaitGroup{}}
 	answer := func(sent *sarama.ProducerMessage, err error) {
-		sent.Metadata.(func(error))(err)
+		sent.Metadata.(func(int64, error))(sent.Offset, err)
 		p.open.Done()
 	}
 	go func() {
@@ -84,7 +84,7 @@ func encoder(value []byte) sarama.Encoder {
 	return sarama.ByteEncoder(value)
 }
 
-func (p producer) Send(record checks.Record, acknowledged func(error)) {
+func (p producer) Send(record checks.Record, acknowledged func(int64, error)) {
 	sent := &sarama.ProducerMessage{
 		Topic: p.topic, Partition: int32(record.Partition), Key: encoder(record.Key), Value: encoder(record.Value),
 		Timestamp: record.Time, Metadata: acknowledged,

@@ -23,7 +23,7 @@ func newProducer(topic, codec string) (checks.Producer, error) {
 		Balancer: kafka.BalancerFunc(func(message kafka.Message, _ ...int) int { return message.WriterData.(sent).partition }),
 		Completion: func(messages []kafka.Message, err error) {
 			for _, message := range messages {
-				message.WriterData.(sent).acknowledged(err)
+				message.WriterData.(sent).acknowledged(message.Offset, err)
 			}
 		},
 	}}, nil
@@ -31,10 +31,10 @@ func newProducer(topic, codec string) (checks.Producer, error) {
 
 type sent struct {
 	partition    int
-	acknowledged func(error)
+	acknowledged func(int64, error)
 }
 
-func (p producer) Send(record checks.Record, acknowledged func(error)) {
+func (p producer) Send(record checks.Record, acknowledged func(int64, error)) {
 	message := kafka.Message{
 		Key: record.Key, Value: record.Value, Time: record.Time, WriterData: sent{record.Partition, acknowledged},
 	}
@@ -42,7 +42,7 @@ func (p producer) Send(record checks.Record, acknowledged func(error)) {
 		message.Headers = append(message.Headers, kafka.Header(header))
 	}
 	if err := p.writer.WriteMessages(context.Background(), message); err != nil {
-		acknowledged(err)
+		acknowledged(-1, err)
 	}
 }
 
