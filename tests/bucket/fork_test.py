@@ -97,6 +97,23 @@ class ForkTest(DirectoryCase):
         self.assertEqual(Client([node]).values("t"), [0])
         self.assertIn(f"the checkpoint after {point} cannot be read", self.log(node))
 
+    def test_a_read_error_of_a_checkpoint_does_not_select_the_one_before(self):
+        node = self.start("--bucket", self.bucket)
+        self.cli(node, "topic", "create", "t")
+        put(node, "t", [0])
+        self.cli(node, "bucket", "checkpoint")
+        put(node, "t", [1])
+        point = self.cli(node, "bucket", "checkpoint").split()[-1]
+        self.lose(node)
+        newest = max(self.bucket.glob("*/checkpoints/*"))
+        intact = newest.rename(self.folder / "intact")
+        newest.symlink_to(newest)  # unlike a missing permission, this stops root too
+        flags = ("--restore-from", self.bucket, "--drill", "--at", point)
+        self.assertIn(newest.name, self.refusal(*flags))
+        intact.replace(newest)
+        self.again(node, *flags)
+        self.assertEqual(Client([node]).values("t"), [0, 1])
+
     def test_a_request_for_a_checkpoint_is_authorized_and_audited_and_names_why_it_fails(self):
         node = self.start_secured()
         self.assertIn("no --bucket", self.try_cli(node, "bucket", "checkpoint").stderr)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "backup/format/upload_index.h"
 #include "base/log.h"
 
 namespace walrus::backup {
@@ -21,7 +22,7 @@ io::Flow<Result<Choice>> resolve_recovery_point(object_store::Bucket& bucket, co
     const auto checkpoint = co_await read_checkpoint(bucket, name);
     if (checkpoint) {
       if (checkpoint->began_ms() == choice.at_ms) co_return Choice{.at_ms = name.time_ms, .timeline = choice.timeline};
-    } else if (checkpoint.error().code == ErrorCode::kUnavailable) {
+    } else if (!is_damage(checkpoint.error())) {
       co_return fail(checkpoint.error());
     } else {
       // A damaged checkpoint must not prevent the restore of the one before it.
