@@ -3,7 +3,7 @@
 // No node orders a copy. Every node goes through the metadata, and the same pure function (repair_plan.h) gives each
 // the same ordered list of candidates for a segment with too few holders. The first candidate copies the segment from a
 // holder, checks it, and proposes AddHolder. So a lost message or Raft leader delays no repair, and each node limits
-// its own work: a few copies at a time, and a number of bytes a second.
+// its own work to a few copies at a time.
 //
 // A node that holds less than its share (held_bytes.h) also copies replicas that are not missing, one at a time and
 // slowly.
