@@ -31,6 +31,21 @@ class Services(unittest.TestCase):
             self.assertEqual((done.returncode, "prometheus disable" in done.stdout, "prometheus stop" in done.stdout), (0, ends, ends))
 
 
+class Bench(unittest.TestCase):
+    def test_package_changes_the_preset_of_the_server_alone(self):
+        for flag, preset in ("", "release"), ("--package", "package"):
+            done = shell('source tools/dev/bench.sh; build() { echo "$*"; }; program() { echo "$1/$2"; }; BUILD_ROOT=build; '
+                         f'./tools/dev/bench_year.py() {{ echo "$*"; }}; dev_bench {flag} year')
+            self.assertEqual(done.stdout.splitlines(), [f"{preset} walrusd", "release walrus-bench",
+                                                        f"--directory build --programs {preset}/walrusd release/walrus-bench"])
+
+    def test_package_is_refused_where_no_server_is_started(self):
+        for arguments in "budget", "engine", "put --addr 127.0.0.1:1":
+            done = shell(f"source tools/dev/bench.sh; dev_bench --package {arguments}")
+            self.assertEqual(done.returncode, 1)
+            self.assertIn("starts no walrusd", done.stderr)
+
+
 class Steps(unittest.TestCase):
     def test_a_failed_step_hides_no_later_one_and_is_named_at_the_end(self):
         done = shell("step first false; step second echo ran; step third fail why; require_steps_passed; echo passed")

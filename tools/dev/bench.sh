@@ -6,6 +6,26 @@
 # nodes. `kafka`, `groups` and `start` print walrusd beside Apache Kafka. `compare` (other systems and the machine's limits), `curves` (growth of
 # cost) and `flame` (processor time of a node) write plots into build/plots/. So does `partitions` (restarts with many of them).
 # `state` prints what large metadata costs, and `year` checks that nodes level off under churn.
+#
+# With --package as the first argument, walrusd is compiled as in the packages. That preset has no load generators.
+
+BENCH_SERVER_PRESET=release
+
+bench_build() {
+  local each others=()
+  for each in "$@"; do
+    if [ "$each" = walrusd ]; then build "$BENCH_SERVER_PRESET" walrusd; else others+=("$each"); fi
+  done
+  [ ${#others[@]} = 0 ] || build release "${others[@]}"
+}
+
+bench_program() {
+  if [ "$1" = walrusd ]; then program "$BENCH_SERVER_PRESET" walrusd; else program release "$1"; fi
+}
+
+refuse_package() {
+  [ "$BENCH_SERVER_PRESET" = release ] || fail "--package does not apply: this benchmark starts no walrusd"
+}
 
 answers() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
@@ -20,7 +40,7 @@ start_bench_node() {
   BENCH_PORT=$(free_port 9391)
   say "starting a node on 127.0.0.1:$BENCH_PORT, data in $BENCH_DATA"
   # shellcheck disable=SC2094  # the node and its stderr both append to the log
-  "$(program release walrusd)" --data-dir "$BENCH_DATA" --client-port "$BENCH_PORT" --raft-port "$(free_port 6391)" \
+  "$(bench_program walrusd)" --data-dir "$BENCH_DATA" --client-port "$BENCH_PORT" --raft-port "$(free_port 6391)" \
     --log-file "$BENCH_DATA/node.log" </dev/null >/dev/null 2>>"$BENCH_DATA/node.log" &
   BENCH_NODE=$!
   trap stop_bench_node EXIT
@@ -58,9 +78,9 @@ bench_budget() {
 }
 
 bench_cluster() {
-  build release walrusd walrus-cli walrus-bench
+  bench_build walrusd walrus-cli walrus-bench
   "$ROOT/tools/dev/bench_cluster.py" "$@" --directory "$BUILD_ROOT" \
-    --programs "$(program release walrusd)" "$(program release walrus-cli)" "$(program release walrus-bench)"
+    --programs "$(bench_program walrusd)" "$(bench_program walrus-cli)" "$(bench_program walrus-bench)"
 }
 
 # bench_script <name> [arguments…]
@@ -74,18 +94,23 @@ bench_script() {
     mirror | start) programs=(walrusd) ;;
     state) programs+=(add_evicted_segments) ;;
   esac
-  build release "${programs[@]}"
-  for each in "${programs[@]}"; do paths+=("$(program release "$each")"); done
+  bench_build "${programs[@]}"
+  for each in "${programs[@]}"; do paths+=("$(bench_program "$each")"); done
   "$ROOT/tools/dev/bench_$name.py" "$@" --directory "$BUILD_ROOT" --programs "${paths[@]}"
 }
 
 dev_bench() {
+  if [ "${1:-}" = --package ]; then
+    BENCH_SERVER_PRESET=package
+    shift
+  fi
   case ${1:-} in
     compare | curves | flame | groups | kafka | mirror | partitions | start | state | year)
       bench_script "$@"
       return
       ;;
     budget)
+      refuse_package
       shift
       bench_budget "$@"
       return
@@ -96,12 +121,13 @@ dev_bench() {
       return
       ;;
   esac
-  build release walrusd walrus-bench
+  needs_node "$@" || refuse_package
+  bench_build walrusd walrus-bench
   if needs_node "$@"; then
     start_bench_node
     set -- "$@" --addr "127.0.0.1:$BENCH_PORT"
   fi
   # Without --dir, data goes beside the build: a disk, not a tmpfs.
   if [[ "${1:-}" = engine || "${1:-}" = restart ]] && [[ " $* " != *" --dir"* ]]; then set -- "$@" --dir "$BUILD_ROOT"; fi
-  "$(program release walrus-bench)" "${@:---help}"
+  "$(bench_program walrus-bench)" "${@:---help}"
 }
