@@ -256,6 +256,10 @@ func (c Client) outage() {
 			same(fmt.Sprint("an extra record is allowed at offset ", offset), !c.Idempotent && slices.Contains(acknowledged, value), true)
 		}
 	}
+	if c.UnorderedRetries {
+		slices.Sort(found)
+		slices.Sort(acknowledged)
+	}
 	same("acknowledged records that were read", found, acknowledged)
 }
 

@@ -68,7 +68,10 @@ type Transaction struct {
 type Client struct {
 	Name string
 	// Idempotent says that a record which is sent again is stored once.
-	Idempotent  bool
+	Idempotent bool
+	// UnorderedRetries says that retries run concurrently, so acknowledgements are not reported in the order of their offsets.
+	UnorderedRetries bool
+
 	Admin       Admin
 	NewProducer func(topic, codec string) (Producer, error)
 	// Read gives partition 0 from a time, or from its first record if that is zero, to its end.

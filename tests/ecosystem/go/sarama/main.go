@@ -347,6 +347,8 @@ func main() {
 	}
 	defer operator.Close()
 	a := admin{operator, client}
-	checks.Client{Name: "sarama" + version, Idempotent: idempotent, Admin: a, NewProducer: newProducer, Read: a.read, Join: join,
+	// In Sarama 1.45, a retry starts a second brokerProducer while the first still waits for responses (newHighWatermark).
+	checks.Client{Name: "sarama" + version, Idempotent: idempotent, UnorderedRetries: !idempotent,
+		Admin: a, NewProducer: newProducer, Read: a.read, Join: join,
 		ReadCommitted: readCommitted, Transact: transact}.Run()
 }
