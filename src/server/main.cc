@@ -135,6 +135,7 @@ int main(int argc, char** argv) {
   if (const Status restored = config.restore ? server::restore_node(config) : Status(); !restored) {
     return refuse(ExitCode::kEnvironment, "nothing was restored: " + restored.error().detail);
   }
+  server::warn_of_unfinished_restore(config);
   auto node = server::Server::open(config);
   if (!node) {
     if (!config.log_file.empty()) log::error("{}", node.error().reason);

@@ -16,6 +16,10 @@
 namespace walrus::server {
 namespace {
 
+std::string unfinished_directory(const Config& config) {
+  return fmt::format("{}/restoring_{}", config.data_dir, config.node_id);
+}
+
 Status fill_directory(io::Disk& disk, const std::string& directory, const Config& config) {
   io::AsioLoop source("restore");  // provides the time and random numbers
   const backup::RestoreOptions options{.choice = {.at_ms = config.restore->at_ms, .timeline = config.restore->timeline},
@@ -58,7 +62,7 @@ Status restore_node(const Config& config) {
     log::warn("--restore-from begins a new cluster, and does not join {}: start all other nodes without --restore-from",
               fmt::join(config.join, ", "));
   }
-  const std::string unfinished = fmt::format("{}/restoring_{}", config.data_dir, config.node_id);
+  const std::string unfinished = unfinished_directory(config);
   WALRUS_TRY(disk.make_durable_directories(unfinished));
   WALRUS_ASSIGN(const auto lock, disk.lock(unfinished + "/lock"));
   std::error_code error;
@@ -68,6 +72,15 @@ Status restore_node(const Config& config) {
   WALRUS_TRY(disk.replace_file(unfinished + "/restored", flags));
   WALRUS_TRY(disk.rename(unfinished, directory));
   return disk.sync_directory(config.data_dir);
+}
+
+void warn_of_unfinished_restore(const Config& config) {
+  const std::string unfinished = unfinished_directory(config);
+  if (std::error_code error; !std::filesystem::exists(unfinished, error)) return;
+  log::warn(
+      "an earlier restore did not finish, and this node starts without its data: repeat --restore-from with a new "
+      "--data-dir, or remove {} if you do not need it",
+      unfinished);
 }
 
 std::string restore_advice(const Config& config) {

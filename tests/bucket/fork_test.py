@@ -113,6 +113,11 @@ class ForkTest(DirectoryCase):
         intact.replace(newest)
         self.again(node, *flags)
         self.assertEqual(Client([node]).values("t"), [0, 1])
+        self.assertNotIn("an earlier restore did not finish", self.log(node))
+
+    def test_a_start_after_a_failed_restore_warns_that_the_data_is_missing(self):
+        self.assertIn("the bucket has no checkpoint", self.refusal("--restore-from", self.bucket))
+        self.assertIn("an earlier restore did not finish", self.log(self.start("--bucket", self.bucket)))
 
     def test_a_request_for_a_checkpoint_is_authorized_and_audited_and_names_why_it_fails(self):
         node = self.start_secured()
