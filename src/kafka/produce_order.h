@@ -10,6 +10,7 @@
 
 #include "base/ids.h"
 #include "io/loop.h"
+#include "kafka/pending_retries.h"
 
 namespace walrus::kafka {
 
@@ -48,12 +49,15 @@ class ProduceOrder {
   }
   void note_written(PartitionId partition) { unwritten_.erase(partition); }
 
+  PendingRetries& retries() { return retries_; }
+
  private:
   /// Within this time a client learns that its batch was refused, and stops sending the batches that follow it.
   static constexpr auto kPipelineTime = std::chrono::seconds(30);
 
   std::map<PartitionId, std::int64_t> unwritten_;  // the producer whose first batch is not written yet
   io::TimePoint unwritten_until_{};
+  PendingRetries retries_;
   std::list<Turn> waiting_;
   bool busy_ = false;
   bool running_ = false;

@@ -7,16 +7,11 @@
 #include "base/code_probe.h"
 #include "peer.pb.h"
 #include "producers/kafka_producer_ids.h"
+#include "producers/sequence_order.h"
 
 namespace walrus::producers {
 
 namespace {
-
-/// Sequences wrap round, so "before" means at most half a circle back.
-bool is_before(std::uint32_t sequence, std::uint32_t next) {
-  const std::uint32_t distance = (next - sequence) % kSequences;
-  return distance != 0 && distance < kSequences / 2;
-}
 
 std::unexpected<Error> out_of_sequence(std::uint32_t next) {
   return fail(ErrorCode::kOutOfSequence, fmt::format("{} is the next", next));

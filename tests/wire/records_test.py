@@ -57,9 +57,13 @@ class OneNode(NodeCase):
         self.client.create("logs", 1, 3, [("min.insync.replicas", "2")])  # so only acks=1 gets through
         new, forgotten = (self.client.call(InitProducerId(None, 60000)).id for _ in range(2))
         self.assertEqual(produce(new, 0, acks=-1)[0], NOT_ENOUGH_REPLICAS)
-        self.assertEqual(produce(new, 1, acks=1)[0], OUT_OF_ORDER_SEQUENCE_NUMBER)
+        self.assertEqual(produce(new, 1, acks=1)[0], NOT_ENOUGH_REPLICAS)
         self.assertEqual(produce(forgotten, 7, acks=1), (0, 0))
         self.assertEqual([produce(new, sequence, acks=1) for sequence in (0, 1)], [(0, 1), (0, 2)])
+        # The same for a later batch. Only a gap that no retriable error explains is reported as one.
+        self.assertEqual([produce(new, 2, acks=-1)[0], produce(new, 3, acks=1)[0]], [NOT_ENOUGH_REPLICAS] * 2)
+        self.assertEqual(produce(new, 2, acks=1), (0, 3))
+        self.assertEqual(produce(new, 4, acks=1)[0], OUT_OF_ORDER_SEQUENCE_NUMBER)
 
     def test_one_copy_is_not_called_two(self):
         self.assertEqual(self.client.create("logs", 2, 3), 0)

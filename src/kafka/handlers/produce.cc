@@ -136,6 +136,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     PartitionId id = {};                              // see FinishedBatch::partition
     TransactionTicket ticket = {};
     std::optional<PartitionId> ordered = {};  // the partition, if the batch is idempotent
+    ProducerStamp stamp = {};                 // with `ordered`
   };
 
   /// False when the remaining batches need more than `bytes`.
@@ -278,10 +279,11 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     writes.reserve(parts_.size());
     for (Part& part : parts_) {
       // A non-idempotent producer resends a batch whose outcome is unknown, and so stores it twice.
-      const bool idempotent = storage::producer_of(part.batch->header()).has_value();
+      const std::optional<ProducerStamp> idempotent = storage::producer_of(part.batch->header());
       if (idempotent) {
         part.ticket.starts_at_zero |= awaits_first(part);
         part.ordered = part.partition->id;
+        part.stamp = *idempotent;
       }
       broker::FinishedBatch& batch = writes
                                          .emplace_back(std::exchange(part.partition, nullptr)->name,
@@ -298,16 +300,26 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
         connection_);
   }
 
+  /// Returns the error for the client. A transactional producer needs no PendingRetries: it aborts after a gap.
+  KafkaError note_outcome(const Part& part, const Result<Offset>& offset) {
+    const KafkaError error = offset ? KafkaError::kNone : batch_error(offset.error().code);
+    if (!part.ordered) return error;
+    const std::shared_ptr<ProduceOrder> order = order_.lock();
+    if (!order) return error;
+    if (offset) order->note_written(*part.ordered);
+    return producer_ ? error : order->retries().on_outcome(*part.ordered, part.stamp, error, context_.loop.turn_time());
+  }
+
   void on_written(const std::vector<Result<Offset>>& offsets) {
     for (std::size_t i = 0; i < offsets.size(); ++i) {
+      const KafkaError error = note_outcome(parts_[i], offsets[i]);
       if (offsets[i]) {
         parts_[i].response->base_offset = static_cast<std::int64_t>(offsets[i]->value());
-        if (const auto order = parts_[i].ordered ? order_.lock() : nullptr) order->note_written(*parts_[i].ordered);
       } else if (producer_ && offsets[i].error().code == ErrorCode::kInvalidTransactionState) {
         // The ticket came from a view that lagged. The retry gets a new one, or the reason for a refusal.
         refuse_part(*parts_[i].response, KafkaError::kNotEnoughReplicas, offsets[i].error().message());
       } else {
-        refuse_part(*parts_[i].response, batch_error(offsets[i].error().code), offsets[i].error().message());
+        refuse_part(*parts_[i].response, error, offsets[i].error().message());
       }
     }
     finish();
