@@ -58,6 +58,8 @@ def cli(*words, status=0):
 
 def create(topic, **configs):
     admin = AdminClient(settings(KAFKA))
+    # A new broker responds before it knows the controller, and create_topics() would wait for the next refresh of the metadata.
+    eventually("Kafka has a controller", lambda: admin.list_topics(timeout=120).controller_id >= 0, True)
     admin.create_topics([NewTopic(topic, 1, 1, config=configs)], request_timeout=120)[topic].result()
 
 
