@@ -53,16 +53,22 @@ class RestartWait(NodeCase):
         Client(nodes).ask("REGISTER newest")
         Client(nodes).ask("APPEND newest 77777")
         until(lambda: any(b"77777" in file.read_bytes() for file in directories[2].glob("shard_*/wal/*.wal")), "node 3 has it")
+        until(lambda: any(b"newest" in file.read_bytes() for file in directories[2].glob("raft/**/*") if file.is_file()),
+              "its Raft log has the topic")
+        term = nodes[2].metrics()["current_term"]
         self.crash(nodes)
         for node, directory in zip(nodes[:2], directories):
             shutil.rmtree(directory)
             shutil.move(f"{directory}-before", directory)
-        # Twice, so that their term is later than any that node 3 has seen.
-        for _ in range(2):
+
+        def restart_in_a_later_term():
             for node in nodes[:2]:
                 self.launch(node, "--restart-wait-s", "0", first=nodes[0])
             Client(nodes[:2]).ask("APPEND t 2")
+            theirs = min(node.metrics()["last_log_term"] for node in nodes[:2])
             self.crash(nodes[:2])
+            return theirs > term
+        until(restart_in_a_later_term, "their log is newer than that of node 3")
         for node in nodes:
             self.launch(node, first=nodes[0])
         self.await_log(nodes[2], "the cluster has lost changes of the metadata that only this node had")
