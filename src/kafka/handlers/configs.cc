@@ -197,7 +197,7 @@ void alter_node(const Context& context, const Caller& caller, const admin::Confi
   const bool of_node = resource_response.type == ResourceType::kNode;
   if (of_node && std::ranges::any_of(std::views::keys(change.set), is_replication_throttle)) {
     return refuse(resource_response, KafkaError::kInvalidRequest,
-                  "replication cannot be throttled, since repair has a fixed rate limit: leave out the throttle");
+                  "replication cannot be throttled, since repair already yields to clients: leave out the throttle");
   }
   const bool only_deletes =
       !change.unset.empty() && change.set.empty() && change.append.empty() && change.subtract.empty();
