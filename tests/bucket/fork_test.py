@@ -144,3 +144,12 @@ class ForkTest(DirectoryCase):
         self.assertEqual(Client([node]).values("t"), list(range(15)))
         self.cli(node, "bucket", "checkpoint")
         self.assertIn("can be restored", self.cli(node, "bucket", "check", self.bucket))
+
+    def test_an_unreadable_timeline_of_an_earlier_version_does_not_block_another(self):
+        shutil.copytree(GOLDEN / "level_6_timelines", self.bucket, dirs_exist_ok=True)
+        first = min(self.bucket.glob("dd9caf4dcbf1cf4d/checkpoints/*"))
+        first.unlink()
+        first.symlink_to(first)
+        self.assertIn("choose with --timeline", self.refusal("--restore-from", self.bucket))
+        node = self.start("--restore-from", self.bucket, "--timeline", "b48324698b3fc05d")
+        self.assertEqual(Client([node]).values("t"), list(range(15)))

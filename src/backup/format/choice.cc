@@ -79,6 +79,7 @@ io::Flow<Result<Catalog>> read_histories(object_store::Bucket& bucket) {
     const std::vector<CheckpointName>& theirs = parent->second.checkpoints;
     listing.from_partial = !std::ranges::all_of(theirs, &CheckpointName::complete);  // unless derive_origin() knows
     const Status derived = co_await derive_origin(bucket, listing, theirs.back());
+    // An unreadable checkpoint leaves the origin unproven, so the operator chooses. It must not block other timelines.
     if (!derived && derived.error().code == ErrorCode::kUnavailable) co_return fail(derived.error());
   }
   co_return catalog;
