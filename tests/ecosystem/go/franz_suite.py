@@ -63,7 +63,7 @@ def run(tests, program="bin/kgo.test", records=RECORDS, node_to_kill=None):
     seeds = os.environ["BOOTSTRAP"]
     nodes = len(seeds.split(","))
     settings = {"KGO_SEEDS": seeds, "KGO_TEST_RF": str(nodes), "KGO_TEST_RECORDS": str(records)}
-    log = pathlib.Path("kgo.log").resolve()
+    log = pathlib.Path(f"{os.environ['CLIENT']}.log").resolve()
     command = [program, "-test.v", "-test.timeout=8m", "-test.parallel=4", f"-test.run=^({'|'.join(tests)})$"]
     with log.open("w") as output, subprocess.Popen(command, env=os.environ | settings, stdout=output, stderr=output) as process:
         if node_to_kill:
