@@ -60,9 +60,10 @@ def kill_for_a_while(node, process):
 
 
 def run(tests, program="bin/kgo.test", records=RECORDS, node_to_kill=None):
-    seeds = os.environ["BOOTSTRAP"]
-    nodes = len(seeds.split(","))
-    settings = {"KGO_SEEDS": seeds, "KGO_TEST_RF": str(nodes), "KGO_TEST_RECORDS": str(records)}
+    nodes = os.environ["BOOTSTRAP"].split(",")
+    # franz-go fails a request when two coordinator lookups in a row dial a dead node: once as a seed and once as a broker.
+    seeds = ",".join(address for node, address in enumerate(nodes, 1) if node != node_to_kill)
+    settings = {"KGO_SEEDS": seeds, "KGO_TEST_RF": str(len(nodes)), "KGO_TEST_RECORDS": str(records)}
     log = pathlib.Path(f"{os.environ['CLIENT']}.log").resolve()
     command = [program, "-test.v", "-test.timeout=8m", "-test.parallel=4", f"-test.run=^({'|'.join(tests)})$"]
     with log.open("w") as output, subprocess.Popen(command, env=os.environ | settings, stdout=output, stderr=output) as process:
