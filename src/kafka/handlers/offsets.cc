@@ -202,6 +202,10 @@ io::Flow<> commit_offsets(const Context& context, const Caller& caller, const au
   responder.send(response);
 }
 
+/// The offset that goes with UNSTABLE_OFFSET_COMMIT. librdkafka uses it despite the error if its assignment has changed
+/// since the request. Kafka's -1 then triggers auto.offset.reset. This value, RD_KAFKA_OFFSET_STORED, makes it retry.
+constexpr std::int64_t kUnstableOffset = -1000;
+
 /// For `require_stable`: withholds the offsets that an open transaction may replace.
 void withhold_unstable(const metadata::View& view, OffsetFetchResponse::Group& response) {
   const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, response.name);
@@ -212,7 +216,7 @@ void withhold_unstable(const metadata::View& view, OffsetFetchResponse::Group& r
     for (OffsetFetchResponse::Partition& one : topic_response.partitions) {
       const auto partition = topic ? view.find_partition(*topic, static_cast<std::uint32_t>(one.partition)) : nullptr;
       if (one.error != KafkaError::kNone || !partition || !group->is_pending(partition->id)) continue;
-      one = {.partition = one.partition, .error = KafkaError::kUnstableOffsetCommit};
+      one = {.partition = one.partition, .offset = kUnstableOffset, .error = KafkaError::kUnstableOffsetCommit};
     }
   }
 }
