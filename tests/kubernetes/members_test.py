@@ -66,7 +66,7 @@ class MembersTest(ReleaseCase):
         self.load.check()
 
     def test_only_a_node_that_has_passed_the_check_starts_without_the_right_to_repeat_it(self):
-        self.tool("kubectl", "create", "rolebinding", "tenant", "--clusterrole=admin", "--user=tenant")
+        self.add_tenant()
         self.kubelet.broken = {"walrus-0"}
         self.helm("install", "--kube-as-user=tenant", admissionPolicies=False, replicas=1)
         self.tool("kubectl", "delete", "rolebinding", "walrus-check-replicas")

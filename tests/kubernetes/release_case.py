@@ -47,6 +47,14 @@ class ReleaseCase(unittest.TestCase):
     def helm(self, verb, *flags, **values):
         return self.tool("helm", verb, "walrus", CHART, "--values=-", *flags, input=json.dumps({"minReadySeconds": 2} | values))
 
+    def add_tenant(self):
+        """Makes the user `tenant` an admin of the namespace. In a new cluster that role is empty until a controller has aggregated
+        its rules. The rights to read arrive last, by way of the roles `view` and `edit`."""
+        self.tool("kubectl", "create", "rolebinding", "tenant", "--clusterrole=admin", "--user=tenant")
+        right = {"namespace": self.namespace, "verb": "get", "group": "apps", "resource": "statefulsets"}
+        review = {"spec": {"user": "tenant", "resourceAttributes": right}}
+        self.until(lambda: api("/apis/authorization.k8s.io/v1/subjectaccessreviews", review)["status"]["allowed"], "the tenant has rights")
+
     def apply(self, **values):
         """As Argo CD does it: no template sees the cluster."""
         self.tool("kubectl", "apply", "-f", "-", input=self.helm("template", **values))

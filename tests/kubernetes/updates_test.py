@@ -88,7 +88,7 @@ class UpdatesTest(ReleaseCase):
         self.assertEqual(self.kubelet.stopped, ["walrus-2", "walrus-2"])
 
     def test_without_policies_the_rights_of_one_namespace_suffice(self):
-        self.tool("kubectl", "create", "rolebinding", "tenant", "--clusterrole=admin", "--user=tenant")
+        self.add_tenant()
         self.helm("install", "--kube-as-user=tenant", admissionPolicies=False)
         self.await_pods(3)
         self.take_down("walrus-1")
