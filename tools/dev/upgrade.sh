@@ -6,6 +6,7 @@ RELEASED_WITH_KAFKA=b5de339
 RELEASED_WITH_TRANSACTIONS=55f43fe
 RELEASED_AS_0_2_0=5c9d7ba
 RELEASED_WITH_MIRRORS=36d3a78
+RELEASED_AS_0_3_0=dc7faf19
 
 released_walrusd() { printf '%s/build/release/src/server/walrusd\n' "$(build_dir "released-$1")"; }
 
@@ -28,7 +29,8 @@ upgrade_test() {
 dev_upgrade() {
   local commit
   build dev walrusd walrus-cli secured_test walrus_store_package walrus_client_package
-  for commit in "$FIRST_RELEASE" "$RELEASED_WITH_KAFKA" "$RELEASED_WITH_TRANSACTIONS" "$RELEASED_AS_0_2_0" "$RELEASED_WITH_MIRRORS"; do
+  for commit in "$FIRST_RELEASE" "$RELEASED_WITH_KAFKA" "$RELEASED_WITH_TRANSACTIONS" "$RELEASED_AS_0_2_0" "$RELEASED_WITH_MIRRORS" \
+    "$RELEASED_AS_0_3_0"; do
     step "building $commit" build_released "$commit"
   done
   step "the examples of $FIRST_RELEASE, with today's libraries" \
@@ -41,4 +43,5 @@ dev_upgrade() {
   step "node by node from $RELEASED_WITH_TRANSACTIONS" upgrade_test rolling_test "$RELEASED_WITH_TRANSACTIONS"
   step "node by node from $RELEASED_AS_0_2_0" upgrade_test rolling_test "$RELEASED_AS_0_2_0"
   step "node by node from $RELEASED_WITH_MIRRORS, and back" upgrade_test rolling_test "$RELEASED_WITH_MIRRORS" --hold-level
+  step "node by node from $RELEASED_AS_0_3_0, and back" upgrade_test rolling_test "$RELEASED_AS_0_3_0" --hold-level
 }
