@@ -10,6 +10,7 @@
 #include <array>
 #include <ctime>
 #include <iterator>
+#include <optional>
 #include <span>
 
 #include "base/ip_address.h"
@@ -144,8 +145,17 @@ Result<Certificates> read_certificates(const std::string& path) {
 
 std::string common_name(const X509* certificate) {
   const X509_NAME* const subject = X509_get_subject_name(certificate);
-  const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-  return at < 0 ? std::string() : text_of(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
+  std::vector<std::string> names;
+  std::optional<bool> begins_with_owner;  // known once the organization, the domain or the country is found
+  for (int i = 0; i < X509_NAME_entry_count(subject); ++i) {
+    const X509_NAME_ENTRY* const entry = X509_NAME_get_entry(subject, i);
+    const int kind = OBJ_obj2nid(X509_NAME_ENTRY_get_object(entry));
+    if (kind == NID_commonName) names.push_back(text_of(X509_NAME_ENTRY_get_data(entry)));
+    const bool is_root = kind == NID_organizationName || kind == NID_domainComponent || kind == NID_countryName;
+    if (is_root && !begins_with_owner) begins_with_owner = !names.empty();
+  }
+  if (names.empty()) return {};
+  return begins_with_owner.value_or(false) ? names.front() : names.back();
 }
 
 std::vector<std::string> alternative_names(const X509* certificate) {

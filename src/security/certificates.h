@@ -21,6 +21,8 @@ using Certificates = std::vector<Certificate>;
 /// All certificates of a PEM file; at least one.
 Result<Certificates> read_certificates(const std::string& path);
 
+/// The most specific common name: "alice" of "CN=alice,CN=Users,DC=example". A subject is stored with its root first,
+/// unless it was given to openssl in the order in which it is printed.
 std::string common_name(const x509_st* certificate);
 /// The names and addresses that a certificate is for.
 std::vector<std::string> alternative_names(const x509_st* certificate);

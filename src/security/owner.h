@@ -6,7 +6,7 @@
 namespace walrus::security {
 
 struct Owner {
-  std::string name = {};     ///< its common name; without one, its first alternative name
+  std::string name = {};     ///< its most specific common name; without one, its first alternative name
   std::string subject = {};  ///< "CN=shop,O=Example"
 };
 

@@ -65,12 +65,35 @@ class Rights(SecuredCase):
 
     def test_the_whole_subject_of_a_certificate_is_denied(self):
         self.secure()
-        self.tls.load_cert_chain(self.certificate("app", "clients", "/C=DE/O=Shop, Inc./OU=Sales/CN=app"), self.folder / "app.key")
-        app = self.kafka(self.one, self.tls)
+        app = self.with_subject("/C=DE/O=Shop, Inc./OU=Sales/CN=app")
         self.grant("*", WRITE)
         self.assertEqual(app.produce("logs", batch([b"x"]))[0], 0)
         self.grant(r"CN=app,OU=Sales,O=Shop\, Inc.,C=DE", WRITE, DENY)
         self.assertEqual(app.produce("logs", batch([b"x"]))[0], TOPIC_AUTHORIZATION_FAILED)
+
+    def with_subject(self, subject):
+        self.tls.load_cert_chain(self.certificate("app", "clients", subject), self.folder / "app.key")
+        return self.kafka(self.one, self.tls)
+
+    def test_only_the_most_specific_common_name_allows(self):
+        self.secure()
+        self.grant("Users", WRITE)
+        for user, subject in (("ann", "/DC=com/DC=example/CN=Users/CN=ann"), ("bob", "/CN=bob/CN=Users/DC=example/DC=com"),
+                              ("cy", "/CN=Users/CN=cy/emailAddress=cy@example.com"), ("di", "/C=DE/CN=Users/CN=di/O=Shop")):
+            app = self.with_subject(subject)
+            self.assertEqual(app.produce("logs", batch([b"x"]))[0], TOPIC_AUTHORIZATION_FAILED, subject)
+            self.grant(user, WRITE)
+            self.assertEqual(app.produce("logs", batch([b"x"]))[0], 0, subject)
+
+    def test_a_denial_for_any_common_name_applies(self):
+        self.secure()
+        self.grant("*", WRITE)
+        for name in "ann", "Lovelace, Ada", "a=b":
+            self.grant(name, WRITE, DENY)
+        for subject in "/DC=com/CN=Users/CN=ann", "/CN=ann/CN=x", "/CN=ann+CN=other", "/CN=x+CN=ann", "/CN=Lovelace, Ada/CN=x", "/CN=a=b":
+            self.assertEqual(self.with_subject(subject).produce("logs", batch([b"x"]))[0], TOPIC_AUTHORIZATION_FAILED, subject)
+        for subject in "/OU=ann/CN=anna", "/O=x,CN=ann/CN=bob":
+            self.assertEqual(self.with_subject(subject).produce("logs", batch([b"x"]))[0], 0, subject)
 
     def test_a_certificate_without_a_name_is_not_anonymous(self):
         self.secure()

@@ -6,6 +6,7 @@
 
 #include "base/ip_address.h"
 #include "metadata/state/access/provider_prefix.h"
+#include "metadata/state/access/subject.h"
 #include "metadata/state/access/unknown_groups.h"
 
 namespace walrus::metadata {
@@ -19,15 +20,6 @@ bool covers(Operation given, Operation wanted) {
            given == Operation::kAlter;
   }
   return wanted == Operation::kDescribeConfigs && given == Operation::kAlterConfigs;
-}
-
-/// People also write a blank after each comma of a subject, as keytool prints it.
-bool same_subject(std::string_view written, std::string_view subject) {
-  for (const char c : subject) {
-    if (written.empty() || written.front() != c) return false;
-    written.remove_prefix(c == ',' && written.starts_with(", ") ? 2 : 1);
-  }
-  return written.empty();
 }
 
 /// Keycloak by default names a group by its path, such as /contractors/acme. Its members are also in each group that
@@ -54,9 +46,13 @@ bool applies_to_groups(const Acl& acl, const Access::Client& client) {
          });
 }
 
+/// Only one common name of a certificate is its user, but a DENY for any of them applies.
+bool applies_to_subject(const Acl& acl, std::string_view subject) {
+  return !subject.empty() && (same_subject(acl.user, subject) || (acl.deny && has_common_name(subject, acl.user)));
+}
+
 bool applies_to(const Acl& acl, const Access::Client& client) {
-  const bool by_subject =
-      !client.subject.empty() && (acl.user == client.subject || same_subject(acl.user, client.subject));
+  const bool by_subject = applies_to_subject(acl, client.subject);
   const bool by_group = applies_to_groups(acl, client);
   if (acl.user != kAny && acl.user != client.user && !by_subject && !by_group) return false;
   if (acl.host == kAny || acl.host == client.address) return true;
