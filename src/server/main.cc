@@ -32,6 +32,12 @@ int refuse(walrus::ExitCode code, const std::string& reason) {
   return static_cast<int>(code);
 }
 
+/// As refuse(), once the log is open.
+int refuse_start(const walrus::server::Config& config, walrus::ExitCode code, const std::string& reason) {
+  if (!config.log_file.empty()) walrus::log::error("{}", reason);
+  return refuse(code, reason);
+}
+
 int print(const walrus::Result<std::string>& report, walrus::ExitCode failure) {
   if (!report) return refuse(failure, report.error().message());
   std::fputs(report->c_str(), stdout);
@@ -133,14 +139,13 @@ int main(int argc, char** argv) {
     log::warn("--dev: all records are deleted when this node stops; --data-dir keeps them");
   }
   if (const Status restored = config.restore ? server::restore_node(config) : Status(); !restored) {
-    return refuse(ExitCode::kEnvironment, "nothing was restored: " + restored.error().detail);
+    return refuse_start(config, ExitCode::kEnvironment, "nothing was restored: " + restored.error().detail);
   }
-  server::warn_of_unfinished_restore(config);
+  if (const Status finished = server::check_no_unfinished_restore(config); !finished) {
+    return refuse_start(config, ExitCode::kIdentity, finished.error().detail);
+  }
   auto node = server::Server::open(config);
-  if (!node) {
-    if (!config.log_file.empty()) log::error("{}", node.error().reason);
-    return refuse(node.error().code, node.error().reason);
-  }
+  if (!node) return refuse_start(config, node.error().code, node.error().reason);
   (*node)->run([&arguments]() -> Result<server::Config> {
     WALRUS_ASSIGN(auto again, server::read_config(arguments, server::process_environment()));
     return std::get<server::Config>(std::move(again));

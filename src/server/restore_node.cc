@@ -3,6 +3,9 @@
 #include <fmt/format.h>
 
 #include <filesystem>
+#include <optional>
+#include <string_view>
+#include <vector>
 
 #include "backup/format/restore.h"
 #include "base/log.h"
@@ -16,8 +19,26 @@
 namespace walrus::server {
 namespace {
 
+constexpr std::string_view kUnfinishedPrefix = "restoring_";
+
 std::string unfinished_directory(const Config& config) {
-  return fmt::format("{}/restoring_{}", config.data_dir, config.node_id);
+  return fmt::format("{}/{}{}", config.data_dir, kUnfinishedPrefix, config.node_id);
+}
+
+/// A restore under another node id concerns a node that would create a cluster alone: it may have lacked --node-id.
+std::optional<std::string> find_unfinished_restore(io::Disk& disk, const Config& config) {
+  for (const std::string& name : disk.list(config.data_dir).value_or(std::vector<std::string>())) {
+    const std::string path = fmt::format("{}/{}", config.data_dir, name);
+    if (path == unfinished_directory(config) || (config.join.empty() && name.starts_with(kUnfinishedPrefix)))
+      return path;
+  }
+  return std::nullopt;
+}
+
+/// Whether the node has ever created or joined a cluster. A damaged identity is left to the start, which repairs it.
+bool was_in_a_cluster(io::Disk& disk, const Config& config) {
+  const Result<Identity> identity = disk.read_file(config.node_directory() + "/identity").and_then(parse_identity);
+  return identity ? !identity->cluster_id.is_nil() : disk.list(config.node_directory() + "/raft").has_value();
 }
 
 Status fill_directory(io::Disk& disk, const std::string& directory, const Config& config) {
@@ -55,6 +76,8 @@ Status restore_node(const Config& config) {
     log::info("{} was restored before: the node continues with it", directory);
     return {};
   }
+  const std::string unfinished = unfinished_directory(config);
+  if (!was_in_a_cluster(disk, config)) WALRUS_TRY(disk.make_durable_directories(unfinished));
   if (const auto names = disk.list(directory); names && !names->empty()) {
     return fail(ErrorCode::kRefused, directory + " is not empty: a restore needs a new --data-dir");
   }
@@ -62,8 +85,6 @@ Status restore_node(const Config& config) {
     log::warn("--restore-from begins a new cluster, and does not join {}: start all other nodes without --restore-from",
               fmt::join(config.join, ", "));
   }
-  const std::string unfinished = unfinished_directory(config);
-  WALRUS_TRY(disk.make_durable_directories(unfinished));
   WALRUS_ASSIGN(const auto lock, disk.lock(unfinished + "/lock"));
   std::error_code error;
   std::filesystem::remove_all(unfinished + "/raft", error);
@@ -74,13 +95,19 @@ Status restore_node(const Config& config) {
   return disk.sync_directory(config.data_dir);
 }
 
-void warn_of_unfinished_restore(const Config& config) {
-  const std::string unfinished = unfinished_directory(config);
-  if (std::error_code error; !std::filesystem::exists(unfinished, error)) return;
-  log::warn(
-      "an earlier restore did not finish, and this node starts without its data: repeat --restore-from with a new "
-      "--data-dir, or remove {} if you do not need it",
-      unfinished);
+Status check_no_unfinished_restore(const Config& config) {
+  io::PosixDisk disk({.use_io_uring = false});
+  const std::optional<std::string> unfinished = find_unfinished_restore(disk, config);
+  if (!unfinished) return {};
+  if (was_in_a_cluster(disk, config)) {
+    log::warn("an earlier restore did not finish, and this node does not use its data: remove {}", *unfinished);
+    return {};
+  }
+  return fail(
+      ErrorCode::kRefused,
+      fmt::format("an earlier restore did not finish, so this node has none of the backup's data: start it with "
+                  "--restore-from again. To start it empty instead, remove {}",
+                  *unfinished));
 }
 
 std::string restore_advice(const Config& config) {

@@ -12,8 +12,9 @@ namespace walrus::server {
 
 Status restore_node(const Config& config);
 
-/// Logs a warning if a restore into this data directory has failed or was interrupted, and was not repeated.
-void warn_of_unfinished_restore(const Config& config);
+/// kRefused if a restore into this data directory has failed or was interrupted, and the node would now start empty. A
+/// node that belongs to a cluster already only logs a warning.
+Status check_no_unfinished_restore(const Config& config);
 
 /// What to add to the error of a node that finds another cluster at a join address. Empty without --restore-from.
 std::string restore_advice(const Config& config);

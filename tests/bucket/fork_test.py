@@ -115,9 +115,19 @@ class ForkTest(DirectoryCase):
         self.assertEqual(Client([node]).values("t"), [0, 1])
         self.assertNotIn("an earlier restore did not finish", self.log(node))
 
-    def test_a_start_after_a_failed_restore_warns_that_the_data_is_missing(self):
+    def test_after_a_failed_restore_the_node_starts_empty_only_when_that_is_given_up(self):
         self.assertIn("the bucket has no checkpoint", self.refusal("--restore-from", self.bucket))
-        self.assertIn("an earlier restore did not finish", self.log(self.start("--bucket", self.bucket)))
+        for flags in (), ("--bucket", self.bucket), ("--node-id", "2"), ("--join", f"127.0.0.1:{self.node(2).kafka_port}"):
+            self.assertIn(f"remove {self.folder}/restoring_1", self.refusal(*flags))
+        self.assertEqual([*self.folder.glob("node_*"), *self.bucket.iterdir()], [])
+        unfinished = (self.folder / "restoring_1").rename(self.folder / "aside")
+        node = self.start("--bucket", self.bucket)
+        self.cli(node, "topic", "create", "t")
+        put(node, "t", [0])
+        unfinished.rename(self.folder / "restoring_1")  # 0.3.0 created a cluster beside it
+        self.again(node, "--bucket", self.bucket)
+        self.assertIn("an earlier restore did not finish", self.log(node))
+        self.assertEqual(Client([node]).values("t"), [0])
 
     def test_a_request_for_a_checkpoint_is_authorized_and_audited_and_names_why_it_fails(self):
         node = self.start_secured()
