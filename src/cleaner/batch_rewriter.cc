@@ -7,6 +7,7 @@
 
 #include "base/planted_bug.h"
 #include "storage/compress.h"
+#include "storage/transaction_batch.h"
 
 namespace walrus::cleaner {
 namespace {
@@ -32,6 +33,12 @@ SharedBytes without_producer(const SharedBytes& batch, storage::BatchHeader head
 
 Result<std::size_t> BatchRewriter::add(const SharedBytes& batch, storage::Batches& to) {
   WALRUS_ASSIGN(const storage::BatchHeader stored, storage::parse_batch_header(batch.view()));
+  if (filter_.keeps_marker(stored)) {
+    cover_until(stored.base_offset, to);
+    end_ = stored.end_offset();
+    to.emplace_back(storage::placeholder_marker_batch(stored.base_offset, end_, stored.max_timestamp_ms));
+    return batch.size();
+  }
   WALRUS_ASSIGN(const SharedBytes plain, storage::plain(batch, budget_));
   const bool with_producer = filter_.keeps_producer(stored);
   if (with_producer || stored.end_offset() - end_ > kMaxBatchOffsets) cover_until(stored.base_offset, to);

@@ -3,7 +3,8 @@
 //
 // A batch's offset range includes the removed offsets before it, and ends with a record: a client that continues after
 // the last record it got then never gets the same batch again. A batch that keeps its producer keeps its first and last
-// offset instead, which are its sequence numbers. Empty batches cover what is left. Nothing of transactions remains.
+// offset instead, which are its sequence numbers. Empty batches cover what is left. Nothing of transactions remains:
+// a marker that the filter keeps loses its producer.
 //
 // Fails as storage::plain(), BatchReader and compress() do. Pure; one thread.
 #pragma once

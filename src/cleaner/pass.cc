@@ -86,12 +86,13 @@ io::Flow<Status> Pass::map_keys() {
                                              {context_.loop.random(), context_.loop.random()}));
   const RecordFilter::Bounds bounds{.dirty_from = dirty_start(*partition_),
                                     .tombstones_before = plan_.tombstones_before,
-                                    .producers_from = partition_->cleaning->producers_from.offset};
+                                    .producers_from = partition_->cleaning->producers_from.offset,
+                                    .dirty_end = plan_.dirty_end};
   RecordFilter& filter = filter_.emplace(std::move(keys), bounds);
   const auto learn = [&](const SharedBytes& batch) {
     return filter.full() ? Result<std::size_t>(0) : filter.learn(batch, budget_);
   };
-  const Offset from = std::min(bounds.dirty_from, bounds.producers_from);
+  const Offset from = filter.learn_from();
   for (const metadata::SegmentInfo& segment : partition_->segments) {
     if (segment.base >= plan_.dirty_end) break;
     SegmentInput input(context_, partition_, segment, std::max(from, segment.base));

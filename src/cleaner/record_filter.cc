@@ -7,16 +7,25 @@
 
 namespace walrus::cleaner {
 
+/// Includes the last offset of the previous pass.
+Offset RecordFilter::learn_from() const {
+  return std::min(Offset(std::max<std::uint64_t>(bounds_.dirty_from.value(), 1) - 1), bounds_.producers_from);
+}
+
 Result<std::size_t> RecordFilter::learn(const SharedBytes& batch, storage::DecompressionBudget& budget) {
   WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(batch.view()));
   if (may_be_retried(header)) note_producer(header);
-  if (header.end_offset() <= mapped_end_) return storage::kBatchHeaderBytes;
+  if (header.end_offset() < mapped_end_) return storage::kBatchHeaderBytes;
   WALRUS_ASSIGN(const SharedBytes plain, storage::plain(batch, budget));  // a marker has no record then
   storage::BatchReader reader(plain.view());
   for (;;) {
     WALRUS_ASSIGN(const auto record, reader.next());
     if (!record) break;
-    if (!record->key || record->offset < mapped_end_) continue;
+    if (!record->key) continue;
+    // A tombstone that was at the last offset may have outlived its expiry, and so needs another one.
+    const bool was_last = record->offset + 1 == bounds_.dirty_from && !is_last(record->offset);
+    if (was_last && record->null_value && keeps(*record)) found_tombstones_ = true;
+    if (record->offset < mapped_end_) continue;
     if (!keys_.put(*record->key, record->offset) && !planted(PlantedBug::kFullKeyMapIsIgnored)) {
       code_probe<"the key map of a pass is full">();
       full_ = true;
@@ -30,7 +39,7 @@ Result<std::size_t> RecordFilter::learn(const SharedBytes& batch, storage::Decom
 }
 
 bool RecordFilter::keeps(const storage::RecordView& record) const {
-  if (!record.key) return true;
+  if (!record.key || is_last(record.offset)) return true;
   if (record.offset >= mapped_end_) return !planted(PlantedBug::kUnmappedRecordsGo);
   const bool expired = record.offset < bounds_.tombstones_before || planted(PlantedBug::kTombstoneGoesAtOnce);
   return !(record.null_value && expired) && !keys_.has_newer(*record.key, record.offset);

@@ -20,20 +20,6 @@ constexpr std::size_t kLengthEnd = 12;
 constexpr std::size_t kMagicPosition = 16;
 constexpr std::uint64_t kMaxGapBatchOffsets = limits::kMaxSegmentEntriesSetting;
 
-/// librdkafka reports an error after several responses that have only empty batches, but accepts responses that have
-/// only markers. So a gap that replaces part of a transaction ends with a commit marker that belongs to no transaction.
-std::string gap_with_marker(const ConvertedBatch& gap, std::int64_t time_ms) {
-  using namespace std::string_view_literals;
-  storage::BatchBuilder builder;
-  builder.leave_out(static_cast<std::uint32_t>(gap.end - gap.base - 1));
-  builder.add("\0\0\0\1"sv, "\0\0\0\0\0\0"sv, {}, time_ms);
-  std::string batch = builder.finish(gap.base);
-  storage::BatchHeader header = *storage::parse_batch_header(batch);
-  header.attributes = storage::kControlBit;
-  storage::store_batch_header(batch, header);
-  return batch;
-}
-
 }  // namespace
 
 std::vector<ConvertedBatch> gap_batches(Offset first, Offset end, std::int32_t source_epoch, bool is_skipped) {
@@ -181,7 +167,7 @@ Status BatchConverter::add_records(std::string batch, storage::BatchHeader heade
 void BatchConverter::cover_gap() {
   if (covered_ == next_) return;
   std::ranges::move(gap_batches(covered_, next_, epoch_), std::back_inserter(batches_));
-  if (marker_ms_) batches_.back().bytes = gap_with_marker(batches_.back(), *marker_ms_);
+  if (marker_ms_) batches_.back().bytes = storage::placeholder_marker_batch(batches_.back().base, next_, *marker_ms_);
   marker_ms_.reset();
   covered_ = next_;
 }

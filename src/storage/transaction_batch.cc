@@ -10,22 +10,36 @@ constexpr std::size_t kMarkerKeyBytes = 4;    // version, type
 constexpr std::size_t kMarkerValueBytes = 6;  // version, coordinator epoch
 constexpr std::size_t kMarkerVersionBytes = 2;
 
-}  // namespace
-
-std::string marker_batch(const Marker& marker, std::int64_t timestamp_ms) {
+void add_marker_record(BatchBuilder& builder, const Marker& marker, std::int64_t timestamp_ms) {
   std::string key(kMarkerKeyBytes, '\0');
   store_big(key.data() + kMarkerVersionBytes, static_cast<std::uint16_t>(marker.commit));
   std::string value(kMarkerValueBytes, '\0');
   store_big(value.data() + kMarkerVersionBytes, marker.serial);
   value += marker.appendix;
-  BatchBuilder builder;
   builder.add(key, value, {}, timestamp_ms);
-  builder.set_producer(static_cast<std::int64_t>(marker.producer.value()), static_cast<std::int16_t>(marker.epoch), -1);
-  std::string batch = builder.finish(Offset(0));
+}
+
+std::string with_attributes(std::string batch, std::uint16_t attributes) {
   BatchHeader header = *parse_batch_header(batch);
-  header.attributes = kTransactionalBit | kControlBit;
+  header.attributes = attributes;
   store_batch_header(batch, header);
   return batch;
+}
+
+}  // namespace
+
+std::string marker_batch(const Marker& marker, std::int64_t timestamp_ms) {
+  BatchBuilder builder;
+  add_marker_record(builder, marker, timestamp_ms);
+  builder.set_producer(static_cast<std::int64_t>(marker.producer.value()), static_cast<std::int16_t>(marker.epoch), -1);
+  return with_attributes(builder.finish(Offset(0)), kTransactionalBit | kControlBit);
+}
+
+std::string placeholder_marker_batch(Offset base, Offset end, std::int64_t timestamp_ms) {
+  BatchBuilder builder;
+  builder.leave_out(static_cast<std::uint32_t>(end - base - 1));
+  add_marker_record(builder, {.commit = true}, timestamp_ms);
+  return with_attributes(builder.finish(base), kControlBit);
 }
 
 Result<Marker> parse_marker(std::string_view batch) {

@@ -24,6 +24,9 @@ struct Marker {
 };
 
 std::string marker_batch(const Marker& marker, std::int64_t timestamp_ms);
+/// Covers these offsets, and has a commit marker of no transaction at the last one. librdkafka moves its position past
+/// a marker, but not past an empty batch, and reports an error after several responses with only empty batches.
+std::string placeholder_marker_batch(Offset base, Offset end, std::int64_t timestamp_ms);
 /// Safe with any bytes. kCorrupt unless the batch is a marker. The appendix is a view into `batch`.
 Result<Marker> parse_marker(std::string_view batch);
 

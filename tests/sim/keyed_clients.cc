@@ -164,6 +164,9 @@ std::string KeyedClients::check_scan(const Scan& scan) const {
   for (const auto& [offset, record] : expected) {
     if (!scan.records.contains(offset)) return fmt::format("K2: the newest record of its key, at {}, is gone", offset);
   }
+  if (scan.end > Offset(0) && !scan.records.contains(Offset(scan.end.value() - 1))) {
+    return fmt::format("K4: the partition ends at {}, and its last record is gone", scan.end);
+  }
   if (scan.time > kDeleteRetention) return {};
   for (const auto& [offset, record] : table_of(scan.records, scan.end)) {
     if (!expected.contains(offset)) {
@@ -198,7 +201,8 @@ std::string KeyedClients::obsolete_record() {
   if (!cluster_.world().run_until([&] { return !flow.in_flight(); }, 10s)) return "the topic cannot be read";
   const Records expected = table_of(log_, scans_.back().end);
   for (const auto& [offset, record] : scans_.back().records) {
-    if (!expected.contains(offset)) return fmt::format("the record at {} is still there", offset);
+    if (expected.contains(offset) || offset + 1 == scans_.back().end) continue;
+    return fmt::format("the record at {} is still there", offset);
   }
   return {};
 }

@@ -10,6 +10,7 @@ import subprocess
 import time
 import urllib.request
 
+from confluent_kafka import OFFSET_BEGINNING, Consumer, TopicPartition
 from kafka.protocol.produce import ProduceRequest
 from kafka.protocol.types import Array, Boolean, Int16, Int32, Int64
 from kafka.record.default_records import DefaultRecordBatchBuilder
@@ -68,10 +69,29 @@ def consume(node, start="beginning", *flags):
 
 def table_of(log):
     newest = {key: (offset, key, value) for offset, (key, value) in enumerate(log)}
-    return [f"{offset} {key} {value}" for offset, key, value in sorted(newest.values()) if value is not None]
+    return [f"{offset} {key} {value or 'NULL'}" for offset, key, value in sorted(newest.values()) if value or offset == len(log) - 1]
 
 
 class CompactionTest(NodeCase):
+    def read_until_end_offset(self, node):
+        """As Quix Streams restores its state."""
+        consumer = Consumer({"bootstrap.servers": f"127.0.0.1:{node.kafka_port}", "group.id": "unused", "enable.auto.commit": False})
+        self.addCleanup(consumer.close)
+        partition = TopicPartition("t", 0, OFFSET_BEGINNING)
+        end = consumer.get_watermark_offsets(partition, 60)[1]
+        consumer.assign([partition])
+        until(lambda: consumer.poll(0.1) is None and consumer.position([partition])[0].offset == end, "the position is the end offset")
+
+    def test_the_last_tombstone_stays_until_a_record_follows(self):
+        node = self.start()
+        client = Client([node])
+        client.ask(f"REGISTER t {QUICKLY} delete.retention.ms=0")
+        put(client, [("a", "1"), ("b", "1"), ("a", None), ("b", None)])
+        until(lambda: consume(node) == ["3 b NULL"], "the other tombstone has expired")
+        self.read_until_end_offset(node)
+        put(client, [("c", "1")])
+        until(lambda: consume(node) == ["4 c 1"], "the tombstone is gone")
+
     def test_every_reader_gets_the_newest_records_from_every_offset(self):
         node = self.start()
         client = Client([node])
@@ -82,8 +102,8 @@ class CompactionTest(NodeCase):
             kcat(node, "-P", "-K:", "-z", codec, "-X", f"enable.idempotence={number % 2}",
                  stdin="".join(f"{k}:{v}\n" for k, v in records))
             log += records
-        put(client, [("gone", None)])
-        log.append(("gone", None))
+        log += [("gone", None), ("last", "v")]
+        put(client, log[-2:])
         table = table_of(log)
         kept = [int(line.split()[0]) for line in table]
         until(lambda: consume(node) == table, "the topic is clean, and its tombstone is gone")
@@ -152,9 +172,11 @@ class CompactionTest(NodeCase):
         self.assertIn(unfinished, stored())
         end(False)
         until(lambda: stored() == [committed], "the aborted records are gone")
+        self.read_until_end_offset(node)
         last = write("last")
         end(True)
         until(lambda: stored() == [last], "the next transaction of the producer has replaced the record")
+        self.read_until_end_offset(node)
 
     def test_the_pause_holds_until_the_settings_are_reloaded(self):
         settings = self.folder / "walrus.toml"

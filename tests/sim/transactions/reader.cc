@@ -83,7 +83,8 @@ void CommittedReader::on_fetched(const kafka::FetchResponse::Partition& response
     std::erase_if(ranges, [&](const auto& range) {
       return range.first_offset < next && aborting.insert(range.producer_id).second;
     });
-    if (header.control()) {
+    const bool is_placeholder = ledger_.compacted(topic_) && !header.transactional();
+    if (header.control() && !is_placeholder) {
       if (!storage::parse_marker(batch.view()).value().commit) aborting.erase(header.producer_id);
       on_marker(batch, header);
     }

@@ -54,9 +54,10 @@ class Rewriting : public testing::Test {
     for (const SharedBytes& batch : log_) {
       const BatchHeader header = storage::check_batch(batch.view()).value();
       EXPECT_EQ(std::exchange(next, header.end_offset()), header.base_offset);
-      EXPECT_FALSE(header.transactional() || header.control());
+      EXPECT_FALSE(header.transactional() || (header.control() && next != bounds.dirty_end));
     }
     EXPECT_EQ(next, end_);
+    found_tombstones_ = filter.found_tombstones();
     return filter.mapped_end();
   }
 
@@ -87,6 +88,7 @@ class Rewriting : public testing::Test {
       for (Offset at = header.base_offset; at < header.end_offset(); at += 1) {
         shape += all.contains(at) ? all.at(at)[0] : '.';
       }
+      if (header.control()) shape += " marker";
       if (header.producer_id >= 0) shape += fmt::format(" {}:{}", header.producer_id, header.base_sequence);
     }
     return list;
@@ -95,6 +97,7 @@ class Rewriting : public testing::Test {
   storage::DecompressionBudget budget_;
   storage::Batches log_;
   Offset end_;
+  bool found_tombstones_ = false;
 };
 
 TEST_F(Rewriting, ABatchReachesBackOverRemovedOffsetsAndEndsWithARecord) {
@@ -128,6 +131,31 @@ TEST_F(Rewriting, AMarkerGoesAndReplacesNoRecordThatHasItsKey) {
   write("b", 7, storage::kTransactionalBit);
   clean();
   EXPECT_THAT(shapes(), ElementsAre("a", ".b"));
+}
+
+TEST_F(Rewriting, TheLastTombstoneOutlivesItsExpiryAndGetsAnotherOneOnceARecordFollows) {
+  write("abAB");
+  clean({.dirty_end = end_});
+  clean({.dirty_from = end_, .tombstones_before = end_, .dirty_end = end_});
+  EXPECT_THAT(shapes(), ElementsAre("...B"));
+  EXPECT_FALSE(found_tombstones_) << "an idle partition needs no further pass";
+  write("c");
+  clean({.dirty_from = Offset(4), .dirty_end = end_});
+  EXPECT_TRUE(found_tombstones_);
+  clean({.dirty_from = end_, .tombstones_before = end_, .dirty_end = end_});
+  EXPECT_THAT(shapes(), ElementsAre("....c"));
+}
+
+TEST_F(Rewriting, TheLastMarkerStaysWithoutItsProducerUntilARecordFollows) {
+  write("aab", 7, storage::kTransactionalBit);
+  for (const int producer : {7, 8}) write("m", producer, storage::kTransactionalBit | storage::kControlBit);
+  const Offset reached = clean({.dirty_end = end_}, 1);  // with a full map
+  EXPECT_THAT(shapes(), ElementsAre(".ab", ".", ". marker"));
+  clean({.dirty_from = reached, .dirty_end = end_});
+  EXPECT_THAT(shapes(), ElementsAre(".ab", ".", ". marker"));
+  write("c");
+  clean({.dirty_from = Offset(5), .dirty_end = end_});
+  EXPECT_THAT(shapes(), ElementsAre(".ab", "..c"));
 }
 
 TEST_F(Rewriting, AFullMapEndsThePassWithinABatch) {
@@ -179,7 +207,7 @@ TEST_F(Rewriting, PassesOfAnySizeLeaveExactlyTheNewestRecordOfEachKeyUnchanged) 
              (newest[std::tolower(letter)] != each.first || (std::isupper(letter) && each.first < expired));
     });
     while (clean_end < end_) {
-      const Offset reached = clean({clean_end, expired, Offset(random() % end_.value())}, 1 + random() % 20);
+      const Offset reached = clean({clean_end, expired, Offset(random() % end_.value()), end_}, 1 + random() % 20);
       ASSERT_GT(reached, std::exchange(clean_end, reached));
     }
     ASSERT_EQ(records(), expected);
