@@ -64,12 +64,13 @@ _walrus_cli_names() { # topic, or group TOPIC: of the cluster that the line name
   type "${typed[0]}" >/dev/null 2>&1 || ask=(walrus-cli)
   ask+=(--timeout 1)
   [ -z "$address" ] || ask+=(--addr "$address")
+  [ -z "$profile" ] || ask+=(--profile "$profile")
   if [ "$1" = topic ]; then ask+=(topic list); else ask+=(group list "$2"); fi
   "${ask[@]}" 2>/dev/null </dev/null | awk 'NR > 1 { print $1 }'
 }
 _walrus_cli() {
   local line="$COMP_LINE" word="" quoted="" address="" asked_for="" given_topic="" called="" lead="" cut="" kind=""
-  local verbs="" flags="" valued=""
+  local profile="" verbs="" flags="" valued=""
   local -a typed names
   local i=0 last=0 given=0
   COMPREPLY=()
@@ -92,9 +93,12 @@ _walrus_cli() {
     word="${typed[i]}"
     if [[ "$word" == --addr=* ]]; then
       address="${word#--addr=}"
+    elif [[ "$word" == --profile=* ]]; then
+      profile="${word#--profile=}"
     elif [[ "$word" == -* && " $valued " == *" $word "* ]]; then
       i=$((i + 1))
       if ((i == last)); then asked_for="$word"; elif [ "$word" = --addr ]; then address="${typed[i]}"; fi
+      [ "$word" != --profile ] || profile="${typed[i]}"
     elif [[ "$word" == -* ]]; then
       continue
     elif [[ " $verbs " == *" $word "* ]]; then

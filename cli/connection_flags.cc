@@ -10,7 +10,9 @@
 #include <utility>
 
 #include "cli/address_variable.h"
+#include "cli/connection_sources.h"
 #include "cli/console.h"
+#include "cli/flag_helpers.h"
 #include "cli/password.h"
 #include "cli/token_file.h"
 #include "client/answer.h"
@@ -18,17 +20,7 @@
 namespace walrus::cli {
 namespace {
 
-constexpr const char* kPasswordVariable = "WALRUS_PASSWORD";
 constexpr const char* kDefaultAddress = "127.0.0.1:9091";
-
-/// The settings from the command line and the environment.
-ConnectionConfig config_of(const ConnectionFlags& flags) {
-  ConnectionConfig config = flags.given;
-  if (flags.tls) config.tls = true;
-  const char* const password = std::getenv(kPasswordVariable);
-  if (!config.password_file && password != nullptr && *password != '\0') config.password = password;
-  return config;
-}
 
 client::Result<void> apply_addresses(const ConnectionConfig& config, client::Options& options) {
   const std::string addresses = config.addresses.value_or(kDefaultAddress);
@@ -60,21 +52,22 @@ void add_connection_flags(CLI::App& app, ConnectionFlags& flags) {
   const auto add = [&app](const char* name, std::optional<std::string>& given, const char* description) {
     return app.add_option_function<std::string>(name, [&given](const auto& value) { given = value; }, description);
   };
-  add("--addr", flags.given.addresses, "HOST:PORT of a node; a comma-separated list is tried in order")
-      ->envname(kAddressVariable)
+  add("--addr", flags.given.addresses,
+      "HOST:PORT of a node; a comma-separated list is tried in order (or set WALRUS_ADDR)")
       ->default_str(kDefaultAddress);
-  app.add_option("--profile", flags.profile, "read defaults for these flags from ~/.config/walrus/NAME.toml")
-      ->envname("WALRUS_PROFILE");
+  app.add_option("--profile", flags.profile,
+                 "read defaults for these flags from ~/.config/walrus/NAME.toml (or set WALRUS_PROFILE)")
+      ->check(reject_empty);
   app.add_flag("--tls", flags.tls, "connect with TLS, as with an address tls://HOST:PORT");
-  add("--tls-ca", flags.given.ca, "the CA of the nodes' certificates, if this machine does not trust it; turns TLS on")
-      ->envname("WALRUS_TLS_CA");
+  add("--tls-ca", flags.given.ca,
+      "the CA of the nodes' certificates, if this machine does not trust it; turns TLS on (or set WALRUS_TLS_CA)");
   add("--tls-cert", flags.given.certificate, "a client certificate; its name is the user name");
   add("--tls-key", flags.given.key, "its private key, if that is in another file");
-  add("--user", flags.given.user, "log in; asks for the password")->envname("WALRUS_USER");
+  add("--user", flags.given.user, "log in; asks for the password (or set WALRUS_USER)");
   add("--password-file", flags.given.password_file, "a file whose first line is the password (or set WALRUS_PASSWORD)");
   add("--mechanism", flags.given.mechanism, "SCRAM-SHA-256 (default) or SCRAM-SHA-512");
-  add("--token-file", flags.given.token_file, "log in with the OAuth token in this file; turns TLS on")
-      ->envname("WALRUS_TOKEN_FILE");
+  add("--token-file", flags.given.token_file,
+      "log in with the OAuth token in this file; turns TLS on (or set WALRUS_TOKEN_FILE)");
   app.add_option("--timeout", flags.timeout_seconds, "seconds to wait for a reply")
       ->check(CLI::Range(0.001, 86'400.0))
       ->capture_default_str();
@@ -84,10 +77,9 @@ void add_connection_flags(CLI::App& app, ConnectionFlags& flags) {
 }
 
 client::Result<void> apply_connection_flags(const ConnectionFlags& flags, client::Options& options) {
-  const auto profile = read_profile(flags.profile);
-  if (!profile) return std::unexpected(profile.error());
-  ConnectionConfig config = config_of(flags);
-  complete(config, *profile);
+  const auto combined = combine_sources(flags.given, flags.profile);
+  if (!combined) return std::unexpected(combined.error());
+  const ConnectionConfig& config = *combined;
   if (auto applied = apply_addresses(config, options); !applied) return applied;
   client::Security& security = options.security;
   security.ca = config.ca.value_or("");
@@ -99,7 +91,8 @@ client::Result<void> apply_connection_flags(const ConnectionFlags& flags, client
     if (!token) return std::unexpected(token.error());
     security.token = *std::move(token);
   }
-  security.tls = config.tls.value_or(!security.ca.empty() || !security.certificate.empty() || security.token);
+  security.tls =
+      flags.tls || config.tls.value_or(!security.ca.empty() || !security.certificate.empty() || security.token);
   if (config.mechanism) security.mechanism = *config.mechanism;
   if (config.user && !config.user->empty()) {
     auto password = password_of(config);

@@ -1,5 +1,4 @@
-// The flags that select the cluster and the user. A flag overrides the environment, which overrides the profile
-// (profile.h). Main thread.
+// The flags that select the cluster and the user. connection_sources.h adds the variables and the profile. Main thread.
 #pragma once
 
 #include <CLI/CLI.hpp>

@@ -74,10 +74,11 @@ ExitStatus describe(client::Connection& connection, const TopicCommandOptions& o
 }
 
 /// On a terminal the name has to be typed again; otherwise --yes is required.
-bool is_confirmed(const TopicCommandOptions& options) {
+bool is_confirmed(const client::Connection& connection, const TopicCommandOptions& options) {
   if (options.yes) return true;
   if (::isatty(STDIN_FILENO) == 0) return false;
-  std::cerr << "This deletes every record of '" << options.topic << "', for good. Type its name to go on: ";
+  std::cerr << "This deletes every record of '" << options.topic << "' in the cluster at " << connection.address()
+            << ", for good. Type its name to go on: ";
   std::string typed;
   return std::getline(std::cin, typed) && typed == options.topic;
 }
@@ -203,7 +204,7 @@ ExitStatus run_topic(client::Connection& connection, const TopicCommandOptions& 
     case Action::kRecover:
       return recover(connection, options.topic);
     case Action::kDelete:
-      if (is_confirmed(options)) return change(connection, "DELETE " + options.topic, options.topic);
+      if (is_confirmed(connection, options)) return change(connection, "DELETE " + options.topic, options.topic);
       return report(ExitStatus::kUsage, "nothing was deleted: say --yes when it is meant");
   }
   return ExitStatus::kUsage;
