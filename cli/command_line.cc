@@ -187,7 +187,8 @@ void add_groups(CLI::App& app, CommandLine& line, Arguments& arguments) {
       line.groups.json);
   add_json_flag(add(Action::kDescribe, "describe", "print one group's position and lag"), line.groups.json);
   add_word(add(Action::kSeek, "seek", "move a group forward or back"), "place", arguments.position, kPositionHelp);
-  add(Action::kDelete, "delete", "delete a group with its position");
+  add(Action::kDelete, "delete", "delete a group with its position")
+      ->add_flag("--if-exists", line.groups.if_exists, "exit with 0 even if there is no such group");
 }
 
 void add_topics(CLI::App& app, CommandLine& line, Arguments& arguments) {
@@ -291,7 +292,8 @@ void add_acls(CLI::App& app, CommandLine& line) {
   };
   add_json_flag(add(Action::kList, "list", "print every ACL"), line.acls.json);
   add(Action::kAdd, "add", "add ACLs for a user");
-  add(Action::kRemove, "remove", "remove ACLs; all of the user's if none is named");
+  add(Action::kRemove, "remove", "remove ACLs; all of the user's if none is named")
+      ->add_flag("--if-exists", line.acls.if_exists, "exit with 0 even if no ACL matches");
 }
 
 Progress::Style style_of(const Arguments& arguments) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <variant>
 
+#include "cli/acl_command.h"
 #include "cli/bucket_command.h"
 #include "cli/export.h"
 #include "cli/group_command.h"

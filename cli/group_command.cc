@@ -22,6 +22,10 @@ namespace {
 
 using OrderedJson = nlohmann::ordered_json;
 
+std::string no_such_group(const GroupCommandOptions& options) {
+  return fmt::format("no group {0} reads {1}; all of them: walrus-cli group list {1}", options.group, options.topic);
+}
+
 ExitStatus describe(const std::string& json, const GroupCommandOptions& options) {
   const OrderedJson groups = OrderedJson::parse(json, nullptr, false);
   std::string lines;
@@ -30,8 +34,7 @@ ExitStatus describe(const std::string& json, const GroupCommandOptions& options)
     lines += group.dump() + "\n";
   }
   if (!lines.empty()) return print_text(options.json ? lines : group_table(json, options.group));
-  return report(ExitStatus::kRefused, fmt::format("no group {} reads {}; all of them: walrus-cli group list {}",
-                                                  options.group, options.topic, options.topic));
+  return report(ExitStatus::kRefused, no_such_group(options));
 }
 
 ExitStatus show(const std::string& json, const GroupCommandOptions& options) {
@@ -39,11 +42,11 @@ ExitStatus show(const std::string& json, const GroupCommandOptions& options) {
   return print_text(options.json ? json + "\n" : group_table(json));
 }
 
-/// Whether the group exists in any partition. A seek creates a missing group, whose name may just be misspelt.
+/// Whether the group exists in any partition. SEEK and FORGET also accept a name that is misspelt.
 bool is_known(client::Connection& connection, const GroupCommandOptions& options, std::uint32_t partitions) {
   for (std::uint32_t partition = 0; partition < partitions; ++partition) {
     const auto reply = ask(connection, "CURSORS " + client::partition_name(options.topic, partition));
-    if (!reply) return true;  // the seek reports what is wrong
+    if (!reply) return true;  // the next request reports what is wrong
     for (const OrderedJson& group : OrderedJson::parse(*reply, nullptr, false)) {
       if (group.is_object() && group.value("group", std::string()) == options.group) return true;
     }
@@ -70,12 +73,15 @@ ExitStatus seek(client::Connection& connection, const GroupCommandOptions& optio
 }
 
 ExitStatus forget(client::Connection& connection, const GroupCommandOptions& options, std::uint32_t partitions) {
+  const bool existed = is_known(connection, options, partitions);
   for (std::uint32_t partition = 0; partition < partitions; ++partition) {
     const std::string name = client::partition_name(options.topic, partition);
     const auto reply = ask(connection, fmt::format("FORGET {} {}", name, protocol::name_word(options.group)));
     if (!reply) return report(reply.error(), RequestKind::kOther, name);
   }
-  return print_text("OK\n");
+  if (existed) return print_text("OK\n");
+  return report(options.if_exists ? ExitStatus::kOk : ExitStatus::kRefused,
+                "nothing was deleted: " + no_such_group(options));
 }
 
 std::string kind_of(const OrderedJson& group) { return group.value("type", group.value("kind", std::string("text"))); }

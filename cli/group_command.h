@@ -16,6 +16,7 @@ struct GroupCommandOptions {
   std::string group{};     ///< for all but list
   std::string position{};  ///< seek
   bool json = false;       ///< list, describe
+  bool if_exists = false;  ///< delete: it is no failure if there is no such group
 };
 
 ExitStatus run_group(client::Connection& connection, const GroupCommandOptions& options);

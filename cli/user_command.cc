@@ -53,23 +53,6 @@ ExitStatus list_users(client::Connection& connection, bool as_json) {
   return print_text(table_text(rows));
 }
 
-ExitStatus list_acls(client::Connection& connection, bool as_json) {
-  const auto reply = ask(connection, "RIGHTS");
-  if (!reply) return report(reply.error(), RequestKind::kOther, {});
-  const Json json = Json::parse(*reply, nullptr, false);
-  if (as_json || !json.is_array()) return print_text(*reply + "\n");
-  std::vector<TableRow> rows{{"USER", "MAY", "OPERATION", "RESOURCE", "NAME", "FROM"}};
-  for (const Json& acl : json) {
-    const bool prefixed = acl.value("prefixed", false);
-    const std::string kind = acl.value("resource", std::string());
-    const std::string name = kind == "cluster" ? "" : acl.value("name", std::string());
-    rows.push_back({acl.value("user", std::string()), acl.value("deny", false) ? "no" : "yes",
-                    acl.value("operation", std::string()), prefixed ? kind + "s" : kind, prefixed ? name + "…" : name,
-                    acl.value("host", std::string())});
-  }
-  return print_text(table_text(rows));
-}
-
 }  // namespace
 
 ExitStatus run_user(client::Connection& connection, const UserCommandOptions& options) {
@@ -85,19 +68,6 @@ ExitStatus run_user(client::Connection& connection, const UserCommandOptions& op
     if (!password) return report(password.error(), RequestKind::kOther, {});
     request += credentials_of(*password);
   }
-  return execute(connection, request);
-}
-
-ExitStatus run_acl(client::Connection& connection, const AclCommandOptions& options) {
-  using Action = AclCommandOptions::Action;
-  if (options.action == Action::kList) return list_acls(connection, options.json);
-  std::string request =
-      fmt::format("{} {}", options.action == Action::kAdd ? "GRANT" : "REVOKE", protocol::name_word(options.user));
-  if (options.deny) request += " deny=1";
-  if (!options.host.empty()) request += " host=" + options.host;
-  if (!options.operations.empty()) request += " " + options.operations;
-  if (!options.resource.empty()) request += " " + options.resource.front();
-  if (options.resource.size() > 1) request += "=" + protocol::name_word(options.resource[1]);
   return execute(connection, request);
 }
 

@@ -1,10 +1,9 @@
-// walrus-cli user and walrus-cli acl: who may use the cluster, and for what. Main thread.
+// walrus-cli user: who may log in to the cluster. Main thread.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "cli/exit_status.h"
 #include "walrus/client/connection.h"
@@ -20,17 +19,5 @@ struct UserCommandOptions {
   bool json = false;                    ///< list: as the server sent it
 };
 ExitStatus run_user(client::Connection& connection, const UserCommandOptions& options);
-
-struct AclCommandOptions {
-  enum class Action : std::uint8_t { kList, kAdd, kRemove };
-  Action action = Action::kList;
-  std::string user{};
-  std::string operations{};             ///< "read,write"
-  std::vector<std::string> resource{};  ///< "topic" and its name
-  std::string host{};
-  bool deny = false;
-  bool json = false;
-};
-ExitStatus run_acl(client::Connection& connection, const AclCommandOptions& options);
 
 }  // namespace walrus::cli

@@ -80,7 +80,9 @@ function AddAcl({ close }: { close: () => void }) {
   );
 }
 
-function RemoveAcl({ acl }: { acl: Acl }) {
+function RemoveAcl({ acl: listed }: { acl: Acl }) {
+  // The server drops one prefix User:, and would also remove the same ACL of the user without it.
+  const acl = listed.user.startsWith("User:") ? { ...listed, user: `User:${listed.user}` } : listed;
   return (
     <Action label="Remove" className="danger" lacks={useSession().lacksAlterCluster} dialog={(close) => (
       <Dialog title="Remove this ACL" verb="Remove" call={{ method: "DELETE", url: api(["acls"], acl) }}

@@ -18,9 +18,10 @@ namespace {
 
 using access::Action;
 
+constexpr std::string_view kUserType = "User:";
+
 /// A DENY for `User:shop`, `group:staff` or `oidc:*` would be listed, and keep nobody out.
 Status check_denied_user(const metadata::Acl& acl, const metadata::View& view) {
-  constexpr std::string_view kUserType = "User:";
   using metadata::kGroupPrefix;
   if (!acl.deny || (view.access() && view.access()->users.contains(acl.user))) return {};
   const auto misspelt = [&acl](std::string_view type, std::string_view meant) {
@@ -72,9 +73,17 @@ io::Flow<Status> set_user(Call call, metadata::SetUser user) {
 }
 
 io::Flow<Status> delete_user(Call call, std::string user) {
-  metadata::Command command;
-  command.mutable_delete_user()->set_name(std::move(user));
-  return change_cluster(std::move(call), Action::kAlterCluster, {}, fixed_plan(std::move(command)));
+  return change_cluster(std::move(call), Action::kAlterCluster, {},
+                        [user = std::move(user)](const metadata::View& view) {
+                          metadata::Command command;
+                          command.mutable_delete_user()->set_name(user_meant_by(view, user));
+                          return command;
+                        });
+}
+
+std::string user_meant_by(const metadata::View& view, std::string_view typed) {
+  const bool is_user = view.access() && view.access()->users.contains(typed);
+  return std::string(typed.starts_with(kUserType) && !is_user ? typed.substr(kUserType.size()) : typed);
 }
 
 std::vector<metadata::Acl> acls_of(const metadata::View& view) {
@@ -123,10 +132,6 @@ io::Flow<ChangedAcls> change_some_acls(Call call, AclChange change, std::vector<
   }
   call.audit(changed.rest);
   co_return changed;
-}
-
-io::Flow<Status> change_acls(Call call, AclChange change, std::vector<metadata::Acl> acls) {
-  co_return (co_await change_some_acls(std::move(call), change, std::move(acls))).rest;
 }
 
 }  // namespace walrus::admin

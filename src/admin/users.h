@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "admin/call.h"
@@ -15,7 +16,10 @@ namespace walrus::admin {
 
 /// Creates or changes a user. A user who has logged in by password may change that password without any ACL.
 io::Flow<Status> set_user(Call call, metadata::SetUser user);
+/// `user` is read by user_meant_by().
 io::Flow<Status> delete_user(Call call, std::string user);
+/// People write the user `shop` also as Kafka does, `User:shop`. A user with exactly that name comes first.
+std::string user_meant_by(const metadata::View& view, std::string_view typed);
 
 /// All ACLs. While the cluster has none of its own, the implicit ones that allow everything to everybody.
 std::vector<metadata::Acl> acls_of(const metadata::View& view);
@@ -34,7 +38,5 @@ struct ChangedAcls {
 /// Uses as few commands as possible, one after the other, since each makes every node copy all ACLs. If the call does
 /// not describe its change, the audit log gets a line for each ACL.
 io::Flow<ChangedAcls> change_some_acls(Call call, AclChange change, std::vector<metadata::Acl> acls);
-/// As change_some_acls(), for a client that gets one result.
-io::Flow<Status> change_acls(Call call, AclChange change, std::vector<metadata::Acl> acls);
 
 }  // namespace walrus::admin

@@ -68,6 +68,7 @@ class Access(ApiCase):
         self.root.write("t", ["seen"])
         self.assertEqual(values(next(events)["data"]), ["seen"])
         self.root("DELETE /acls", **READ_T)
+        self.refused(self.root.send("DELETE /acls", **READ_T), 404)
         self.root.write("t", ["unseen"])
         self.assertNotIn("records", [event["event"] for event in events])
         for wrong in ({"operation": "fly"}, {"resource": "moon"}, {"host": "nowhere"}):

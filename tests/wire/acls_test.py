@@ -107,11 +107,53 @@ class Rights(SecuredCase):
 
     def test_a_denial_that_would_match_nobody_is_refused(self):
         self.secure()
-        for written, meant in ("User:shop", "shop"), ("group:staff", "Group:staff"):
+        for written, meant in ("User:User:shop", "shop"), ("group:staff", "Group:staff"), ("shop*", "its users"):
             done = self.try_cli(self.one, "acl", "add", written, "read", "topic", "logs", "--deny")
             self.assertIn(f"would match nobody; name {meant}", done.stderr)
         self.set_password("add", "User:shop", "secret")
         self.cli(self.one, "acl", "add", "User:shop", "read", "topic", "logs", "--deny")
+
+    def test_a_denial_for_a_pattern_is_refused(self):
+        self.secure()
+        for resource in ("topic", "pay*"), ("topics", "pay*"), ("topics", "*"), ("group", "*-test"), ("transactional-id", "pay.*"):
+            self.assertIn("is not a pattern", self.try_cli(self.one, "acl", "add", "shop", "read", *resource, "--deny").stderr)
+        self.cli(self.one, "topic", "create", "pay*")
+        self.cli(self.one, "acl", "add", "shop", "read", "topic", "pay*", "--deny")
+
+    def test_a_user_may_have_the_prefix_of_kafka(self):
+        self.secure()
+        self.set_password("add", "shop", "a password")
+        shop = self.logged_in("shop", "a password")
+        self.grant("User:shop", WRITE)  # as earlier versions stored it
+        for command, allowed in (("add write topic logs", True), ("add write topic logs --deny", False),
+                                 ("remove write topic logs --deny", True), ("remove write topic logs", False),
+                                 ("add all topics lo", True), ("remove", False)):
+            verb, *words = command.split()
+            self.assertEqual(self.cli(self.one, "acl", verb, "User:shop", *words), "OK\n")
+            self.assertEqual(shop.produce("logs", batch([b"x"]))[0], 0 if allowed else TOPIC_AUTHORIZATION_FAILED, command)
+        self.assertNotIn("shop", self.cli(self.one, "acl", "list"))
+        self.cli(self.one, "user", "delete", "User:shop")
+
+    def test_a_removal_that_matches_nothing_says_so(self):
+        self.secure()
+        self.grant("shop", WRITE)
+        for command in ("acl remove shop write topic lgos", "acl remove shop all topic logs", "acl remove shop write topics logs",
+                        "acl remove Shop write topic logs", "acl remove shop write topic logs --deny", "acl remove sohp",
+                        "acl remove shop write topic logs --host 127.0.0.1", "group delete logs nobody"):
+            for flags, status in ([], 1), (["--if-exists"], 0):
+                done = self.try_cli(self.one, *command.split(), *flags)
+                self.assertEqual((done.returncode, done.stdout), (status, ""), command)
+                self.assertRegex(done.stderr, "nothing was (removed|deleted)|has no rights")
+        self.assertEqual(self.cli(self.one, stdin="REVOKE shop write topic=logs\n" * 2), "OK\nEMPTY\n")
+
+    def test_a_removal_names_the_acls_that_still_allow_the_same(self):
+        self.secure()
+        for user, operation in ("shop", WRITE), ("shop", READ), ("other", WRITE), ("CN=shop,O=Example", WRITE):
+            self.grant(user, operation)
+        self.grant("*", WRITE, name="lo", pattern=PREFIXED)
+        said = self.try_cli(self.one, "acl", "remove", "shop", "write,delete", "topic", "logs").stderr
+        removed, left = ([line.split()[:3:2] for line in part.splitlines()[2:]] for part in said.split("These ACLs remain"))
+        self.assertEqual((removed, left), ([["shop", "write"]], [["*", "write"], ["CN=shop,O=Example", "write"]]))
 
     def test_a_right_that_means_something_else_than_it_says_is_refused(self):
         self.secure()

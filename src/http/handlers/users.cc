@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "admin/typed_acls.h"
 #include "base/limits.h"
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
@@ -94,25 +95,26 @@ Handled list_acls(Exchange& exchange) {
 }
 
 Handled change_acls(Exchange& exchange) {
-  const auto change = exchange.request.method == "POST" ? admin::AclChange::kGrant : admin::AclChange::kRevoke;
+  const bool grants = exchange.request.method == "POST";
   WALRUS_CO_ASSIGN(metadata::Acl acl, acl_in(exchange.parameters));
   WALRUS_CO_ASSIGN(const std::string operations, exchange.parameters.required("operation"));
   std::vector<metadata::Acl> acls;
   for (std::string_view rest = operations; !rest.empty();) {
     const std::string_view word = protocol::take_until(rest, ',');
     WALRUS_CO_ASSIGN(acl.operation, api::parse_operation(word));
-    if (change == admin::AclChange::kGrant) WALRUS_CO_TRY(admin::check_new_acl(acl));
+    if (grants) WALRUS_CO_TRY(admin::check_new_acl(acl));
     if (std::ranges::count(acls, acl) == 0) acls.push_back(acl);
   }
-  co_return co_await changed_by(exchange, admin::change_acls(exchange.call(), change, std::move(acls)));
+  const auto change = grants ? admin::grant_acls : admin::revoke_acls;
+  co_return co_await changed_by(exchange, change(exchange.call(), std::move(acls)));
 }
 
 Handled check_access(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const metadata::Acl asked, acl_in(exchange.parameters));
   WALRUS_CO_ASSIGN(const std::string word, exchange.parameters.required("operation"));
   WALRUS_CO_ASSIGN(const Operation operation, api::parse_operation(word));
-  WALRUS_CO_TRY(co_await described_cluster(exchange));
-  access::Caller caller{.address = asked.host, .user = asked.user};
+  WALRUS_CO_ASSIGN(const metadata::ViewPtr view, co_await described_cluster(exchange));
+  access::Caller caller{.address = asked.host, .user = admin::user_meant_by(*view, asked.user)};
   co_return json_response({{"allowed", exchange.authorizer().may(caller, operation, asked.resource, asked.name)}});
 }
 

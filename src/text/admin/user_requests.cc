@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "access/authorizer.h"
+#include "admin/typed_acls.h"
 #include "admin/users.h"
 #include "api/shared_forms.h"
 #include "base/text_encoding.h"
@@ -76,17 +77,14 @@ Result<std::string> reject(const admin::Call& call, const Error& error) {
   return call.audited<std::string>(fail(error));
 }
 
-TextFlow change_acls(const admin::Call& call, admin::AclChange change, Result<std::vector<Acl>> acls) {
+TextFlow change_acls(const admin::Call& call, const protocol::Request& request) {
+  if (request.verb == Verb::kRevoke && request.payload.empty()) {
+    co_return plain_ok(co_await admin::revoke_acls_of(call, user_named(request.name)));
+  }
+  Result<std::vector<Acl>> acls = parse_acls(request.name, request.payload);
   if (!acls) co_return reject(call, acls.error());
-  co_return plain_ok(co_await admin::change_acls(call, change, *std::move(acls)));
-}
-
-TextFlow revoke_all(const admin::Call& call, std::string user) {
-  WALRUS_CO_ASSIGN(const metadata::ViewPtr view, co_await admin::current_view(call, access::Action::kAlterCluster));
-  std::vector<Acl> acls = admin::acls_of(*view);
-  std::erase_if(acls, [&](const Acl& acl) { return acl.user != user; });
-  if (acls.empty()) co_return reject(call, {ErrorCode::kNotFound, fmt::format("user {} has no rights", user)});
-  co_return plain_ok(co_await admin::change_acls(call, admin::AclChange::kRevoke, std::move(acls)));
+  const auto change = request.verb == Verb::kGrant ? admin::grant_acls : admin::revoke_acls;
+  co_return plain_ok(co_await change(call, *std::move(acls)));
 }
 
 }  // namespace
@@ -158,10 +156,8 @@ TextFlow execute_user_request(const admin::Call& call, const protocol::Request& 
     case Verb::kDelUser:
       co_return plain_ok(co_await admin::delete_user(call, std::string(request.name)));
     case Verb::kGrant:
-      co_return co_await change_acls(call, admin::AclChange::kGrant, parse_acls(request.name, request.payload));
     case Verb::kRevoke:
-      if (request.payload.empty()) co_return co_await revoke_all(call, user_named(request.name));
-      co_return co_await change_acls(call, admin::AclChange::kRevoke, parse_acls(request.name, request.payload));
+      co_return co_await change_acls(call, request);
     default:
       break;
   }

@@ -1,0 +1,145 @@
+#include "cli/acl_command.h"
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <iterator>
+#include <optional>
+
+#include "base/standard_streams.h"
+#include "base/text_encoding.h"
+#include "cli/console.h"
+#include "cli/one_off.h"
+#include "cli/table.h"
+#include "client/answer.h"
+#include "metadata/state/access/subject.h"
+#include "protocol/name_word.h"
+
+namespace walrus::cli {
+namespace {
+
+using Json = nlohmann::json;
+
+struct ListedAcl {
+  std::string user;
+  bool deny = false;
+  std::string operation;
+  std::string resource;
+  bool prefixed = false;
+  std::string name;
+  std::string host;
+
+  friend auto operator<=>(const ListedAcl&, const ListedAcl&) = default;
+};
+using ListedAcls = std::vector<ListedAcl>;
+
+/// Parses the reply to RIGHTS.
+std::optional<ListedAcls> parse_listed_acls(const std::string& reply) {
+  const Json json = Json::parse(reply, nullptr, false);
+  if (!json.is_array()) return std::nullopt;
+  ListedAcls acls;
+  for (const Json& acl : json) {
+    const auto text = [&acl](const char* field) { return acl.value(field, std::string()); };
+    acls.push_back({text("user"), acl.value("deny", false), text("operation"), text("resource"),
+                    acl.value("prefixed", false), text("resource") == "cluster" ? "" : text("name"), text("host")});
+  }
+  return acls;
+}
+
+std::string acl_table(const ListedAcls& acls) {
+  std::vector<TableRow> rows{{"USER", "MAY", "OPERATION", "RESOURCE", "NAME", "FROM"}};
+  for (const ListedAcl& acl : acls) {
+    rows.push_back({acl.user, acl.deny ? "no" : "yes", acl.operation, acl.resource + (acl.prefixed ? "s" : ""),
+                    acl.name + (acl.prefixed ? "…" : ""), acl.host});
+  }
+  return table_text(rows);
+}
+
+ExitStatus list_acls(client::Connection& connection, bool as_json) {
+  const auto reply = ask(connection, "RIGHTS");
+  if (!reply) return report(reply.error(), RequestKind::kOther, {});
+  const std::optional<ListedAcls> acls = as_json ? std::nullopt : parse_listed_acls(*reply);
+  return print_text(acls ? acl_table(*acls) : *reply + "\n");
+}
+
+/// The ACLs of the user in any spelling, of certificates with that name, and of everybody. Nothing if they cannot be
+/// listed, as after callers have removed their own.
+std::optional<ListedAcls> acls_concerning(client::Connection& connection, std::string_view typed) {
+  constexpr std::string_view kUserType = "User:";
+  const std::string_view user = typed.substr(typed.starts_with(kUserType) ? kUserType.size() : 0);
+  std::optional<ListedAcls> acls = parse_listed_acls(ask(connection, "RIGHTS").value_or(""));
+  if (!acls) return acls;
+  std::erase_if(*acls, [&](const ListedAcl& acl) {
+    return acl.user != "*" && acl.user != typed && lower_case(acl.user) != lower_case(user) &&
+           !metadata::has_common_name(acl.user, user) && !metadata::has_common_name(user, acl.user);
+  });
+  std::ranges::sort(*acls);
+  return acls;
+}
+
+/// Whether `wide` is for all the names that `narrow` is for.
+bool covers_names(const ListedAcl& wide, const ListedAcl& narrow) {
+  return wide.prefixed ? narrow.name.starts_with(wide.name) : wide.name == "*" || wide.name == narrow.name;
+}
+
+/// Whether both ACLs allow, or both deny, some operation on some resource.
+bool acls_overlap(const ListedAcl& one, const ListedAcl& other) {
+  return one.deny == other.deny && one.resource == other.resource &&
+         (one.operation == other.operation || one.operation == "all" || other.operation == "all") &&
+         (covers_names(one, other) || covers_names(other, one));
+}
+
+void show_acls(std::string_view heading, ListedAcls acls) {
+  constexpr std::size_t kMaxRows = 20;
+  if (acls.empty()) return;
+  const std::string more = acls.size() > kMaxRows ? fmt::format("and {} more\n", acls.size() - kMaxRows) : "";
+  acls.resize(std::min(acls.size(), kMaxRows));
+  print_stderr("{}:\n{}{}", heading, printable(acl_table(acls)), more);
+}
+
+/// Compares the ACLs before and after, since the reply does not list them, and an older node replies OK in any case.
+ExitStatus remove_acls(client::Connection& connection, const AclCommandOptions& options, const std::string& request) {
+  const std::optional<ListedAcls> before = acls_concerning(connection, options.user);
+  const auto reply = connection.call(request);
+  if (!reply) return report(reply.error(), RequestKind::kOther, {});
+  if (reply->kind == client::Reply::Kind::kError && !(options.if_exists && reply->payload.starts_with("not found"))) {
+    return report(client::server_error(*reply), RequestKind::kOther, {});
+  }
+  const bool is_ok = reply->kind == client::Reply::Kind::kOk;
+  std::optional<ListedAcls> after = acls_concerning(connection, options.user);
+  if (!is_ok || (before && before == after)) {
+    print_error(fmt::format("nothing was removed: {} has no such ACL", options.user));
+    show_acls("These ACLs exist", after.value_or(ListedAcls()));
+    return options.if_exists ? ExitStatus::kOk : ExitStatus::kRefused;
+  }
+  if (before && after) {
+    ListedAcls removed;
+    std::ranges::set_difference(*before, *after, std::back_inserter(removed));
+    show_acls("Removed", removed);
+    std::erase_if(*after, [&](const ListedAcl& left) {
+      return std::ranges::none_of(removed, [&](const ListedAcl& gone) { return acls_overlap(left, gone); });
+    });
+    show_acls("These ACLs remain, and cover some of the same access", *after);
+  }
+  return print_text("OK\n");
+}
+
+}  // namespace
+
+ExitStatus run_acl(client::Connection& connection, const AclCommandOptions& options) {
+  using Action = AclCommandOptions::Action;
+  if (options.action == Action::kList) return list_acls(connection, options.json);
+  std::string request =
+      fmt::format("{} {}", options.action == Action::kAdd ? "GRANT" : "REVOKE", protocol::name_word(options.user));
+  if (options.deny) request += " deny=1";
+  if (!options.host.empty()) request += " host=" + options.host;
+  if (!options.operations.empty()) request += " " + options.operations;
+  if (!options.resource.empty()) request += " " + options.resource.front();
+  if (options.resource.size() > 1) request += "=" + protocol::name_word(options.resource[1]);
+  if (options.action == Action::kRemove) return remove_acls(connection, options, request);
+  const auto added = ask(connection, request);
+  return added ? print_text("OK\n") : report(added.error(), RequestKind::kOther, {});
+}
+
+}  // namespace walrus::cli
