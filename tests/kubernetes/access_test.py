@@ -10,6 +10,10 @@ from release_case import ReleaseCase, from_manual
 ODD = "it's $(NAMESPACE) $$ `id` \"x\""
 
 
+def write(user, **more):
+    return {"user": user, "operations": ["write"], "resource": "topic", "name": "orders"} | more
+
+
 class AccessTest(ReleaseCase):
     def set_secret(self, name, data):
         self.tool("kubectl", "delete", "secret", name, "--ignore-not-found")
@@ -92,6 +96,48 @@ class AccessTest(ReleaseCase):
             return {pod["metadata"]["labels"]["job-name"] for pod in pods if "newer values" in str(pod["status"])}
         self.until(lambda: len(stopped_jobs()) == 2, "both older Jobs stop")
         self.assertEqual([acl.get("deny") for acl in json.loads(self.cli("acl", "list", "--json")) if acl["user"] == "bob"], [True])
+
+    def secured(self, **provisioning):
+        if not self.login:
+            self.set_secret("admin", {"username": "admin", "password": "secret"})
+            self.log_in("admin", "secret")
+        return {"replicas": 1, "users": {"adminSecret": "admin"}, "provisioning": provisioning}
+
+    def acls(self):
+        listed = json.loads(self.cli("acl", "list", "--json"))
+        return {f"{acl['user']}{' denied' * acl['deny']}" for acl in listed if acl["user"] != "admin"}
+
+    def test_no_failing_entry_skips_a_revocation(self):
+        self.set_secret("login", {"password": "leaked"})
+        users = [{"name": name, "secret": "login"} for name in ("ann", "bob")]
+        self.helm("install", **self.secured(users=users, acls=[write("ann"), write("bob")]))
+        self.set_secret("login", {"password": "changed"})
+        users = [{"name": "late", "secret": "missing"}, {"name": "admin", "absent": True}, {"name": "ann", "absent": True}, users[1],
+                 {"name": "new", "secret": "login"}]
+        acls = [write("*"), write("cy", deny=True, host="no.address"), write("User:bob", absent=True), write("di", deny=True)]
+        with self.assertRaisesRegex(AssertionError, "post-upgrade hooks failed"):
+            self.helm("upgrade", **self.secured(topics=[{"name": "logs", "config": {"retention.mss": 1}}], users=users, acls=acls))
+        self.assertEqual(self.acls(), {"di denied"})
+        self.assertEqual([each["user"] for each in json.loads(self.cli("user", "list", "--json"))["users"]], ["admin", "bob"])
+        for cause in "retention.mss", "no.address", "users.adminSecret", "its Secret", "a revocation has failed":
+            self.assertIn(cause, str([pod["status"] for pod in api(f"{self.objects}/pods")["items"]]))
+        self.log_in("bob", "changed")
+        self.cli("topic", "list")
+
+    def test_every_kubectl_apply_runs_the_values_and_a_late_secret_holds_back_only_its_user(self):
+        def all_done():
+            return all(job["status"].get("succeeded") and job["spec"]["ttlSecondsAfterFinished"]
+                       for job in api(f"/apis/batch/v1/namespaces/{self.namespace}/jobs")["items"])
+        saved = {absent: self.helm("template", **self.secured(acls=[write("bob", absent=absent)])) for absent in (True, False)}
+        for absent in True, False, True, False:
+            self.tool("kubectl", "apply", "-f", "-", input=saved[absent])
+            self.until(all_done, "the Jobs have ended")
+            self.assertEqual(self.acls(), set() if absent else {"bob"})
+        self.apply(**self.secured(users=[{"name": "late", "secret": "late"}], acls=[write("bob", absent=True), write("cy")]))
+        self.until(lambda: self.acls() == {"cy"}, "the ACLs are applied")
+        self.set_secret("late", {"password": "secret"})
+        self.until(all_done, "the Jobs have ended")
+        self.assertIn("late", self.cli("user", "list"))
 
     def test_one_open_node_serves_the_host_of_the_ingress_and_a_wrong_topic_fails_the_upgrade(self):
         values = {"replicas": 1, "console": {"ingress": {"host": "console.example", "allowAnonymous": True}}}

@@ -11,7 +11,7 @@ ZONE = "topology.kubernetes.io/zone"
 ZONES = {f"machine-{number}": f"zone-{number % 3}" for number in range(6)}
 KUBECONFIG = FOLDER / "kubeconfig"
 CONTROLLERS = ("statefulset,job,disruption,garbagecollector,serviceaccount,root-ca-cert-publisher,persistentvolume-binder,pvc-protection,"
-               "clusterrole-aggregation")
+               "clusterrole-aggregation,ttl-after-finished")
 
 
 def api(path, body=None, method=None):

@@ -11,7 +11,7 @@ import time
 from containers import ENTRYPOINT, GATEWAY, SCRATCH, Container, name_address
 from control_plane import api
 
-RESTART_DELAY, PROBE_FAILURES = 5, 3
+RESTART_DELAY, PROBE_FAILURES, REFRESH_PERIOD = 5, 3, 10
 
 
 def expand(text, variables):
@@ -25,6 +25,7 @@ class Pod:
         self.volumes = {volume["name"]: self.prepare(volume) for volume in self.spec.get("volumes", [])}
         self.remaining = self.spec.get("initContainers", []) + self.spec["containers"]
         self.kill_at, self.restart_at, self.probe_at, self.failures, self.exit = None, None, 0, PROBE_FAILURES, None
+        self.refresh_at = time.monotonic() + REFRESH_PERIOD
         self.start_next()
 
     def secret(self, name):
@@ -36,6 +37,9 @@ class Pod:
                 return {item["path"]: self.secret(name)[item["key"]] for item in items}
             case {"secret": {"secretName": name}}:
                 return self.secret(name)
+            case {"secret": {"name": name, "items": items, "optional": True}}:
+                data = self.secret(name) if api(f"{self.objects}/secrets?fieldSelector=metadata.name={name}")["items"] else {}
+                return {item["path"]: data[item["key"]] for item in items if item["key"] in data}
             case {"configMap": {"name": name}}:
                 return api(f"{self.objects}/configmaps/{name}")["data"]
             case {"serviceAccountToken": {"path": path}}:
@@ -54,7 +58,8 @@ class Pod:
         folder.mkdir(exist_ok=True)
         folder.chmod(0o777 if "emptyDir" in volume else 0o755)
         for path, text in self.files(volume).items():
-            (folder / path).write_text(text)
+            (folder / "..new").write_text(text)
+            (folder / "..new").replace(folder / path)
         return folder.name
 
     def variables(self):
@@ -67,8 +72,6 @@ class Pod:
                     variables[each["name"]] = fields.get(path, "")
                 case {"secretKeyRef": {"name": name, "key": key}}:
                     variables[each["name"]] = self.secret(name)[key]
-                case {"configMapKeyRef": {"name": name, "key": key}}:
-                    variables[each["name"]] = api(f"{self.objects}/configmaps/{name}")["data"][key]
                 case _:
                     variables[each["name"]] = expand(each.get("value", ""), variables)
         return variables
@@ -94,11 +97,22 @@ class Pod:
             if connection.getresponse().status == 200:
                 self.failures = 0
 
+    def refresh_volumes(self):
+        if time.monotonic() > self.refresh_at:
+            self.refresh_at = time.monotonic() + REFRESH_PERIOD
+            for volume in self.spec.get("volumes", []):
+                self.prepare(volume)
+
+    def has_ended(self):
+        policy = self.spec["restartPolicy"]
+        return self.exit and (policy == "Never" or (policy == "OnFailure" and self.exit["exitCode"] == 0))
+
     def keep_running(self, broken):
         if broken:
             self.container.stop()
         if self.container.running():
             self.probe()
+            self.refresh_volumes()
         elif self.remaining and self.container.process.returncode == 0:
             self.start_next()
         elif not self.restart_at:
@@ -106,7 +120,7 @@ class Pod:
             self.exit = {"exitCode": self.container.process.returncode}
             if self.wanted["terminationMessagePolicy"] == "FallbackToLogsOnError":
                 self.exit["message"] = self.container.log()[self.log_start:][-2048:]
-        elif self.spec["restartPolicy"] == "Always" and not broken and time.monotonic() > self.restart_at:
+        elif not self.has_ended() and not broken and time.monotonic() > self.restart_at:
             self.restart_at, self.log_start = None, len(self.container.log())
             self.container.start()
 
@@ -123,7 +137,7 @@ class Pod:
         phase, ready, state, before = "Running", self.failures < PROBE_FAILURES, {"running": {}}, {"terminated": self.exit}
         if self.remaining:
             phase, state, before = "Pending", {"waiting": {"reason": "PodInitializing"}}, {}
-        elif self.exit and self.spec["restartPolicy"] == "Never":
+        elif self.has_ended():
             phase, state, before = "Failed" if self.exit["exitCode"] else "Succeeded", before, {}
         elif self.restart_at:
             state = {"waiting": {"reason": "CrashLoopBackOff"}}

@@ -1,6 +1,6 @@
 {{- /* What identifies an ACL, apart from its operation. */}}
 {{- define "walrus.aclKey" }}
-{{- list .user .resource .name .prefix (empty .deny) (.host | default "*") | toJson }}
+{{- list (trimPrefix "User:" .user) .resource .name .prefix (empty .deny) (.host | default "*") | toJson }}
 {{- end }}
 
 {{- /* The operations that "all" removes: each one that no other entry asks for. Takes the absent entry and all entries. */}}
@@ -27,21 +27,17 @@
 {{- end }}
 {{- range $index, $user := .users }}
 {{- if .absent }}{{ $steps = append $steps (list "no_user" .name) }}
-{{- else }}{{ $steps = append $steps (list "user" .name (printf "PASSWORD_%d" $index) (.bytesPerSecond | default 0)) }}
+{{- else }}{{ $steps = append $steps (list "user" .name (printf "password-%d" $index) (.bytesPerSecond | default 0)) }}
 {{- end }}
 {{- end }}
-{{- /* A DENY is in place before the ACLs that it limits. */}}
-{{- range $first := list true false }}
-{{- range $acl := $.acls }}
-{{- if eq $first (ne (empty .deny) (empty .absent)) }}
-{{- $flags := compact (list (empty .deny | ternary "" "--deny") (empty .host | ternary "" (printf "--host=%s" .host))) }}
+{{- range $acl := .acls }}
+{{- $function := print (empty .absent | ternary "" "no_") (empty .deny | ternary "allow" "deny") }}
+{{- $flags := compact (list (empty .host | ternary "" (printf "--host=%s" .host))) }}
 {{- $resource := compact (list (print .resource (empty .prefix | ternary "" "s")) .name .prefix) }}
 {{- range .operations }}
 {{- $operations := snakecase . }}
 {{- if and $acl.absent (eq $operations "all") }}{{ $operations = include "walrus.allUnwanted" (list $acl $.acls) }}{{ end }}
-{{- $steps = append $steps (concat (list (empty $acl.absent | ternary "acl" "no_acl")) $flags (list $acl.user $operations) $resource) }}
-{{- end }}
-{{- end }}
+{{- $steps = append $steps (concat (list $function) $flags (list $acl.user $operations) $resource) }}
 {{- end }}
 {{- end }}
 {{- range $steps }}
@@ -67,26 +63,37 @@ metadata:
   {{- template "walrus.labels" . }}
 data:
   currentJob: {{ $job | default "none" }}  # any other provisioning Job is outdated, and stops
-{{- if $job }}
+{{- /*
+kubectl apply neither changes a Job nor repeats one that has finished. So each set of values has two. The first stays, and
+shows the result. The second is deleted when it ends, so that every kubectl apply creates it again. Helm and Argo CD repeat
+the first as a hook, and install no hook of the kind "test".
+*/}}
+{{- range $repeats := empty $job | ternary list (list false true) }}
+{{- with $ }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $job }}  # kubectl apply cannot change a Job
+  name: {{ $job }}{{ if $repeats }}-2{{ end }}
   {{- template "walrus.labels" . }}
   annotations:
-    helm.sh/hook: post-install,post-upgrade,post-rollback
+    helm.sh/hook: {{ $repeats | ternary "test" "post-install,post-upgrade,post-rollback" }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
+  {{- if $repeats }}
+  backoffLimit: 100000  # a failed Job would be deleted, too
+  ttlSecondsAfterFinished: 0
+  {{- else }}
   backoffLimit: 2
   activeDeadlineSeconds: 1800
   ttlSecondsAfterFinished: 86400
+  {{- end }}
   template:
     metadata:
       labels: {{ merge (dict "app.kubernetes.io/name" (printf "%s-provision" $name)) (.Values.commonLabels | default dict) | toJson }}
     spec:
       {{- include "walrus.pod" . | trim | nindent 6 }}
-      restartPolicy: Never
+      restartPolicy: {{ $repeats | ternary "OnFailure" "Never" }}
       containers:
         - name: provision
           {{- include "walrus.container" . | trim | nindent 10 }}
@@ -96,9 +103,9 @@ spec:
           env:
             {{- include "walrus.nodeDomain" . | trim | nindent 12 }}
             - {name: JOB, value: {{ $job }}}
-            - name: CURRENT_JOB
-              valueFrom:
-                configMapKeyRef: {name: {{ $name }}-provision, key: currentJob}
+            {{- if $repeats }}
+            - {name: REPEATS, value: "1"}
+            {{- end }}
             {{- if $asksApi }}
             - {name: CONFIG_MAP, value: {{ $name }}-provision}
             {{- end }}
@@ -111,16 +118,11 @@ spec:
             {{- include "walrus.fromSecret" (list "WALRUS_USER" . "username") | trim | nindent 12 }}
             {{- include "walrus.fromSecret" (list "WALRUS_PASSWORD" . "password") | trim | nindent 12 }}
             {{- end }}
-            {{- range $index, $user := $wanted.users }}
-            {{- if not .absent }}
-            {{- include "walrus.fromSecret" (list (printf "PASSWORD_%d" $index) .secret (.key | default "password" | quote)) | trim | nindent 12 }}
-            {{- end }}
-            {{- end }}
           resources:
             requests: {cpu: 100m, memory: 64Mi}
             limits: {cpu: "1", memory: 256Mi}
-          {{- if or $tls $asksApi }}
           volumeMounts:
+            - {name: inputs, mountPath: /etc/walrus/provision, readOnly: true}
             {{- if $asksApi }}
             - {name: api, mountPath: /etc/walrus/api, readOnly: true}
             {{- end }}
@@ -128,6 +130,18 @@ spec:
             - {name: tls, mountPath: /etc/walrus/tls, readOnly: true}
             {{- end }}
       volumes:
+        - name: inputs
+          projected:
+            sources:
+              - configMap: {name: {{ $name }}-provision}
+              {{- range $index, $user := $wanted.users }}
+              {{- if not .absent }}
+              - secret:
+                  name: {{ quote .secret }}
+                  optional: true  # or the pod would not start, and revoke nothing
+                  items: [{key: {{ .key | default "password" | quote }}, path: password-{{ $index }}}]
+              {{- end }}
+              {{- end }}
         {{- if $asksApi }}
         - name: api
           projected:
@@ -141,5 +155,5 @@ spec:
             secretName: {{ quote $tls }}
             items: [{key: ca.crt, path: ca.crt}]  # never the nodes' key
         {{- end }}
-          {{- end }}
+{{- end }}
 {{- end }}
