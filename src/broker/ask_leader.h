@@ -37,7 +37,10 @@ io::Flow<Result<T>> ask_leader(const QueueContext& context, std::string_view nam
   io::TimePoint deadline = context.loop.now() + timeout;
   RetryDelay pauses(std::chrono::milliseconds(5), std::chrono::milliseconds(100));
   for (bool is_first = true;; is_first = false) {
-    WALRUS_CO_ASSIGN(const metadata::PartitionPtr partition, co_await await_partition(context, name));
+    metadata::PartitionPtr partition = context.metadata.view()->find_partition(name);  // a flow would allocate
+    if (!partition) {
+      WALRUS_CO_ASSIGN(partition, co_await await_partition(context, name));
+    }
     Result<T> result = co_await ask(*partition);
     if (is_first) deadline = std::max(deadline, context.loop.now() + kMinRetryTime);
     if (result || !may_retry(retry, result.error().code) || context.loop.now() >= deadline) co_return result;

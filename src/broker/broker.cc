@@ -235,9 +235,9 @@ void Broker::state(std::string_view name, ResultDone<leader::PartitionState> don
   leader_queries_.start(query_state(tails_.context(), std::string(name)), std::move(done));
 }
 
-void Broker::find_offset(OffsetQuery query, PartitionReader::FoundDone done) {
-  if (!searches_.has_room()) return done(fail(ErrorCode::kNotLeader, "too many searches are in flight"));
-  searches_.start(search_offset(tails_.context(), std::move(query)), std::move(done));
+void Broker::find_offsets(std::vector<OffsetQuery> queries, PartitionReader::SearchClient client,
+                          OffsetSearches::Done done) {
+  searches_.start(tails_.context(), std::move(queries), std::move(client), std::move(done));
 }
 
 void Broker::register_producer(std::string_view name, const ProducerStamp& after, ResultDone<ProducerStamp> done) {

@@ -63,7 +63,7 @@ class Broker {
   /// written.
   void fence(std::string_view partition, std::uint64_t token, ResultDone<Offset> done);
   void state(std::string_view partition, ResultDone<leader::PartitionState> done);
-  void find_offset(OffsetQuery query, PartitionReader::FoundDone done);
+  void find_offsets(std::vector<OffsetQuery> queries, PartitionReader::SearchClient client, OffsetSearches::Done done);
 
   /// Gives an instance of a named producer its id and epoch; see producers::register_instance(). On any shard.
   void register_producer(std::string_view name, const ProducerStamp& after, ResultDone<ProducerStamp> done);
@@ -189,7 +189,7 @@ class Broker {
   bool stopping_ = false;
   bool in_cluster_ = false;     // the metadata has reached this node
   io::FlowSet leader_queries_;  // a clean stop waits for them
-  io::FlowSet searches_;
+  OffsetSearches searches_;
   io::FlowSet flows_;
 };
 

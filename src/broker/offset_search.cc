@@ -18,6 +18,7 @@ namespace {
 using Found = PartitionReader::Found;
 using PositionKind = protocol::Position::Kind;
 
+constexpr std::size_t kSearchesAtOnce = 256;  // of one request
 constexpr std::size_t kScanBytes = limits::kMiB;
 /// A roll leaves a partition without a leader for a moment. Some clients (Sarama) fail on the first NOT_LEADER.
 constexpr auto kSearchTimeout = std::chrono::seconds(1);
@@ -27,12 +28,12 @@ Found found_at(const metadata::PartitionInfo& partition, Offset offset, std::int
       .offset = offset, .timestamp_ms = timestamp_ms, .epoch = partition.leader_epoch(*partition.segment_at(offset))};
 }
 
-io::Flow<Result<Offset>> offset_of(const QueueContext& context, const metadata::PartitionInfo& partition,
-                                   protocol::Position position, Isolation isolation) {
-  WALRUS_CO_ASSIGN(const Offset offset, co_await io::completion<Result<Offset>>([&](auto done) {
-                     resolve_offset(context, partition, position, isolation, std::move(done));
-                   }));
-  co_return std::max(offset, partition_start(partition));
+/// A step that gives the position's offset, which may lie before the partition's start.
+auto offset_of(const QueueContext& context, const metadata::PartitionInfo& partition, protocol::Position position,
+               Isolation isolation) {
+  return io::completion<Result<Offset>>([&context, &partition, position, isolation](auto done) {
+    resolve_offset(context, partition, position, isolation, std::move(done));
+  });
 }
 
 /// The batch's first record from `from` on that is not older than `timestamp_ms`, or else the batch's end without a
@@ -59,6 +60,7 @@ io::Flow<Result<Found>> search_time(const QueueContext& context, const metadata:
                                     std::int64_t timestamp_ms, Isolation isolation) {
   const protocol::Position time{.kind = PositionKind::kTime, .value = static_cast<std::uint64_t>(timestamp_ms)};
   WALRUS_CO_ASSIGN(Offset next, co_await offset_of(context, partition, time, isolation));
+  next = std::max(next, partition_start(partition));
   for (std::size_t bytes = 1;; bytes = kScanBytes) {
     const Offset from = next;
     WALRUS_CO_ASSIGN(const leader::TailRead read, co_await io::completion<Result<leader::TailRead>>([&](auto done) {
@@ -97,7 +99,7 @@ io::Flow<Result<Found>> search_once(const QueueContext& context, const metadata:
   if (query.what == OffsetQuery::What::kEnd) {
     WALRUS_CO_ASSIGN(const Offset end,
                      co_await offset_of(context, partition, {.kind = PositionKind::kLatest}, query.isolation));
-    co_return found_at(partition, end);
+    co_return found_at(partition, std::max(end, partition_start(partition)));
   }
   std::int64_t timestamp_ms = query.timestamp_ms;
   if (query.what == OffsetQuery::What::kMaxTime) {
@@ -108,11 +110,32 @@ io::Flow<Result<Found>> search_once(const QueueContext& context, const metadata:
 
 }  // namespace
 
-io::Flow<Result<Found>> search_offset(const QueueContext& context, OffsetQuery query) {
-  const auto search = [&](const metadata::PartitionInfo& partition) { return search_once(context, partition, query); };
-  auto found = co_await ask_leader<Found>(context, query.partition, Retry::kReadOfRecords, kSearchTimeout, search);
-  if (found || !may_retry(Retry::kByClient, found.error().code)) co_return found;
-  co_return fail(ErrorCode::kNotLeader, found.error().message());
+void OffsetSearches::start(const QueueContext& context, std::vector<OffsetQuery> queries,
+                           PartitionReader::SearchClient client, Done done) {
+  flows_.start(io::then(search_all(context, std::move(queries), std::move(client)), std::move(done)));
+}
+
+io::Flow<PartitionReader::FoundList> OffsetSearches::search_all(const QueueContext& context,
+                                                                std::vector<OffsetQuery> queries,
+                                                                PartitionReader::SearchClient client) {
+  PartitionReader::FoundList found(queries.size(), fail(ErrorCode::kNotLeader));
+  const auto search_one = [&](std::size_t i) { return search(context, queries[i], found[i]); };
+  co_await io::for_each(context.loop, queries.size(), kSearchesAtOnce, search_one,
+                        [&] { return !client || !client->expired(); });
+  co_return found;
+}
+
+io::Flow<> OffsetSearches::search(const QueueContext& context, const OffsetQuery& query, Result<Found>& found) {
+  if (in_flight_ >= limits::kMaxRequestFlows) {
+    found = fail(ErrorCode::kNotLeader, "too many searches are in flight");
+    co_return;
+  }
+  const auto ask = [&](const metadata::PartitionInfo& partition) { return search_once(context, partition, query); };
+  ++in_flight_;
+  found = co_await ask_leader<Found>(context, query.partition, Retry::kReadOfRecords, kSearchTimeout, ask);
+  --in_flight_;
+  if (!found && may_retry(Retry::kByClient, found.error().code))
+    found = fail(ErrorCode::kNotLeader, found.error().message());
 }
 
 }  // namespace walrus::broker

@@ -2,23 +2,32 @@
 // time. kNotLeader stands for all errors after which the client may retry. Loop thread of the partition's shard only.
 #pragma once
 
-#include <cstdint>
-#include <string>
+#include <cstddef>
+#include <functional>
+#include <vector>
 
 #include "broker/partition_queue.h"
 #include "broker/partition_reader.h"
-#include "io/flow.h"
+#include "io/flow_set.h"
 
 namespace walrus::broker {
 
-struct OffsetQuery {
-  enum class What : std::uint8_t { kStart, kEnd, kTime, kMaxTime };
-  std::string partition;
-  What what = What::kStart;
-  std::int64_t timestamp_ms = 0;  ///< kTime
-  Isolation isolation = Isolation::kReadUncommitted;
-};
+class OffsetSearches {
+ public:
+  using Done = std::move_only_function<void(PartitionReader::FoundList)>;
 
-io::Flow<Result<PartitionReader::Found>> search_offset(const QueueContext& context, OffsetQuery query);
+  /// Runs the searches, a few at a time. None begins once `client`, if there is one, has expired. `context` outlives
+  /// this object.
+  void start(const QueueContext& context, std::vector<OffsetQuery> queries, PartitionReader::SearchClient client,
+             Done done);
+
+ private:
+  io::Flow<PartitionReader::FoundList> search_all(const QueueContext& context, std::vector<OffsetQuery> queries,
+                                                  PartitionReader::SearchClient client);
+  io::Flow<> search(const QueueContext& context, const OffsetQuery& query, Result<PartitionReader::Found>& found);
+
+  std::size_t in_flight_ = 0;  // searches; this also bounds flows_
+  io::FlowSet flows_;
+};
 
 }  // namespace walrus::broker

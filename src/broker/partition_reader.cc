@@ -38,13 +38,8 @@ void append_part(Result<PartitionReader::Part> more, Result<PartitionReader::Par
   std::ranges::copy(more->aborted, std::back_inserter(to->aborted));
 }
 
-io::Flow<Result<PartitionReader::Found>> search_at_owner(io::Loop& loop, const ShardDirectory& directory,
-                                                         OffsetQuery query) {
-  const std::uint32_t owner = directory.shard_of(query.partition);
-  co_return co_await directory.call<Result<PartitionReader::Found>>(
-      loop, owner, [query = std::move(query)](Broker& broker, auto done) mutable {
-        broker.find_offset(std::move(query), std::move(done));
-      });
+io::Flow<Result<PartitionReader::Found>> find_offset(PartitionReader& reader, OffsetQuery query) {
+  co_return (co_await reader.find_offsets(std::vector(1, std::move(query)))).front();
 }
 
 }  // namespace
@@ -208,28 +203,49 @@ void PartitionReader::stop_waiting() {
   }
 }
 
+io::Flow<PartitionReader::FoundList> PartitionReader::find_offsets(std::vector<OffsetQuery> queries,
+                                                                   SearchClient client) {
+  std::vector<std::vector<OffsetQuery>> of_shard(directory_.shards.size());
+  std::vector<std::pair<std::uint32_t, std::size_t>> places;  // of each query: its shard, and its index there
+  places.reserve(queries.size());
+  for (OffsetQuery& query : queries) {
+    const std::uint32_t shard = directory_.shard_of(query.partition);
+    places.emplace_back(shard, of_shard[shard].size());
+    of_shard[shard].push_back(std::move(query));
+  }
+  std::vector<FoundList> results = co_await io::gather<FoundList>(of_shard.size(), [&](std::size_t shard, auto done) {
+    if (of_shard[shard].empty()) return done({});
+    directory_.post(shard, [part = std::move(of_shard[shard]), client,
+                            done = io::on_loop(loop_, std::move(done))](Broker& broker) mutable {
+      broker.find_offsets(std::move(part), std::move(client), std::move(done));
+    });
+  });
+  FoundList found;
+  found.reserve(places.size());
+  for (const auto& [shard, index] : places) found.push_back(std::move(results[shard][index]));
+  co_return found;
+}
+
 io::Flow<Result<PartitionReader::Found>> PartitionReader::find_start(std::string partition) {
-  return search_at_owner(loop_, directory_, {.partition = std::move(partition), .what = OffsetQuery::What::kStart});
+  return find_offset(*this, {.partition = std::move(partition), .what = OffsetQuery::What::kStart});
 }
 
 io::Flow<Result<PartitionReader::Found>> PartitionReader::find_end(std::string partition, Isolation isolation) {
-  return search_at_owner(loop_, directory_,
-                         {.partition = std::move(partition), .what = OffsetQuery::What::kEnd, .isolation = isolation});
+  return find_offset(*this,
+                     {.partition = std::move(partition), .what = OffsetQuery::What::kEnd, .isolation = isolation});
 }
 
 io::Flow<Result<PartitionReader::Found>> PartitionReader::find_time(std::string partition, std::int64_t timestamp_ms,
                                                                     Isolation isolation) {
-  return search_at_owner(loop_, directory_,
-                         {.partition = std::move(partition),
-                          .what = OffsetQuery::What::kTime,
-                          .timestamp_ms = std::max<std::int64_t>(timestamp_ms, 0),
-                          .isolation = isolation});
+  return find_offset(*this, {.partition = std::move(partition),
+                             .what = OffsetQuery::What::kTime,
+                             .timestamp_ms = std::max<std::int64_t>(timestamp_ms, 0),
+                             .isolation = isolation});
 }
 
 io::Flow<Result<PartitionReader::Found>> PartitionReader::find_max_time(std::string partition, Isolation isolation) {
-  return search_at_owner(
-      loop_, directory_,
-      {.partition = std::move(partition), .what = OffsetQuery::What::kMaxTime, .isolation = isolation});
+  return find_offset(*this,
+                     {.partition = std::move(partition), .what = OffsetQuery::What::kMaxTime, .isolation = isolation});
 }
 
 io::Flow<Result<Offset>> PartitionReader::await_appended(metadata::PartitionPtr partition, metadata::Version version) {

@@ -34,6 +34,15 @@
 
 namespace walrus::broker {
 
+/// One of the searches of PartitionReader.
+struct OffsetQuery {
+  enum class What : std::uint8_t { kStart, kEnd, kTime, kMaxTime };
+  std::string partition;
+  What what = What::kStart;
+  std::int64_t timestamp_ms = 0;  ///< kTime
+  Isolation isolation = Isolation::kReadUncommitted;
+};
+
 class PartitionReader {
  public:
   struct PartitionRead {
@@ -71,7 +80,9 @@ class PartitionReader {
     std::int64_t timestamp_ms = -1;  ///< of the record there; -1 without one
     SegmentId epoch = {};            ///< Kafka's leader epoch of that offset
   };
-  using FoundDone = std::move_only_function<void(Result<Found>)>;
+  using FoundList = std::vector<Result<Found>>;
+  /// Expires when nobody wants the results any more.
+  using SearchClient = std::optional<std::weak_ptr<const void>>;
 
   PartitionReader(io::Loop& loop, const ShardDirectory& directory);
   ~PartitionReader();
@@ -92,6 +103,8 @@ class PartitionReader {
 
   // Searches (offset_search.h), as steps of a flow on this reader's loop.
 
+  /// The results are in the order of the queries. Costs one message to each shard and one back.
+  io::Flow<FoundList> find_offsets(std::vector<OffsetQuery> queries, SearchClient client = {});
   /// The first record that is kept.
   io::Flow<Result<Found>> find_start(std::string partition);
   /// The high watermark, or the last stable offset.

@@ -5,6 +5,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "broker/partition_reader.h"
 #include "kafka/handlers/fetch.h"
@@ -59,37 +61,49 @@ void fill_epoch_end(const metadata::View& view, PartitionId id, SegmentId epoch,
   }
 }
 
-io::Flow<Result<broker::PartitionReader::Found>> search(const Context& context, const std::string& partition,
-                                                        std::int64_t timestamp, Isolation isolation) {
-  if (timestamp == ListOffsetsRequest::kMaxTimestamp) return context.reader.find_max_time(partition, isolation);
-  if (timestamp == ListOffsetsRequest::kLatest) return context.reader.find_end(partition, isolation);
-  if (timestamp == ListOffsetsRequest::kEarliest) return context.reader.find_start(partition);
-  return context.reader.find_time(partition, timestamp, isolation);
+using SearchKind = broker::OffsetQuery::What;
+
+SearchKind search_for(std::int64_t timestamp) {
+  if (timestamp == ListOffsetsRequest::kMaxTimestamp) return SearchKind::kMaxTime;
+  if (timestamp == ListOffsetsRequest::kLatest) return SearchKind::kEnd;
+  return timestamp == ListOffsetsRequest::kEarliest ? SearchKind::kStart : SearchKind::kTime;
 }
 
-io::Flow<> list_offset(const Context& context, const Caller& caller, std::int16_t version, Isolation isolation,
-                       std::string_view topic, const ListOffsetsRequest::Partition& partition_request,
-                       ListOffsetsResponse::Partition& partition_response) {
+/// The partitions of a request for which the view does not have the answer.
+struct PendingSearches {
+  std::vector<broker::OffsetQuery> queries;
+  std::vector<std::pair<SearchKind, ListOffsetsResponse::Partition*>> responses;  // of each query
+};
+
+void answer_or_add_search(const Context& context, const Caller& caller, std::int16_t version, Isolation isolation,
+                          PendingSearches& pending, std::string_view topic,
+                          const ListOffsetsRequest::Partition& partition_request,
+                          ListOffsetsResponse::Partition& partition_response) {
   const std::int64_t timestamp = partition_request.timestamp;
   const FoundPartition partition =
       find_partition(caller, metadata::Operation::kDescribe, *context.metadata.view(), topic, partition_request.index);
   if (partition.error == KafkaError::kTopicAuthorizationFailed) {
-    co_return refuse(partition_response, partition.error, {});
+    return refuse(partition_response, partition.error, {});
   }
   if (version < first_version_with(timestamp)) {
-    co_return refuse(partition_response, KafkaError::kUnsupportedVersion, {});
+    return refuse(partition_response, KafkaError::kUnsupportedVersion, {});
   }
   partition_response.error = partition ? epoch_error(*partition, partition_request.leader_epoch) : partition.error;
-  if (partition_response.error != KafkaError::kNone) co_return;
+  if (partition_response.error != KafkaError::kNone) return;
   if (timestamp <= ListOffsetsRequest::kEarliestLocal) {
-    co_return fill_tiered_offset(*context.metadata.view(), *partition, timestamp, partition_response);
+    return fill_tiered_offset(*context.metadata.view(), *partition, timestamp, partition_response);
   }
-  const auto found = co_await search(context, partition->name, timestamp, isolation);
-  if (!found) co_return refuse(partition_response, read_error(found.error().code), {});
-  const bool by_time = timestamp >= 0 || timestamp == ListOffsetsRequest::kMaxTimestamp;
-  if (by_time && found->timestamp_ms < 0) co_return;  // all records are older
+  pending.queries.push_back({partition->name, search_for(timestamp), timestamp, isolation});
+  pending.responses.emplace_back(search_for(timestamp), &partition_response);
+}
+
+void fill_found_offset(const Result<broker::PartitionReader::Found>& found, SearchKind kind, std::int16_t version,
+                       ListOffsetsResponse::Partition& partition_response) {
+  if (!found) return refuse(partition_response, read_error(found.error().code), {});
+  const bool by_time = kind == SearchKind::kTime || kind == SearchKind::kMaxTime;
+  if (by_time && found->timestamp_ms < 0) return;  // all records are older
   partition_response.offset = number(found->offset);
-  partition_response.offsets = {partition_response.offset};
+  if (version == 0) partition_response.offsets = {partition_response.offset};
   partition_response.leader_epoch = number(found->epoch);
   if (by_time) partition_response.timestamp = found->timestamp_ms;
 }
@@ -116,11 +130,15 @@ io::Flow<> find_epoch_end(const Context& context, const Caller& caller, std::str
 io::Flow<> handle_list_offsets(const Context& context, const Caller& caller, const ListOffsetsRequest& request,
                                Responder responder) {
   auto response = outline_response<ListOffsetsResponse>(request);
-  const auto list = std::bind_front(list_offset, std::cref(context), std::cref(caller), responder.version(),
-                                    isolation_from(request.isolation));
-  if (co_await for_each_partition(context, caller, request, response, Concurrency::kLookups, list)) {
-    responder.send(response);
+  PendingSearches pending;
+  const auto add = std::bind_front(answer_or_add_search, std::cref(context), std::cref(caller), responder.version(),
+                                   isolation_from(request.isolation), std::ref(pending));
+  if (!co_await for_each_partition(context, caller, request, response, Concurrency::kLookups, add)) co_return;
+  const auto found = co_await context.reader.find_offsets(std::move(pending.queries), caller.connection);
+  for (std::size_t i = 0; const auto& [kind, partition_response] : pending.responses) {
+    fill_found_offset(found[i++], kind, responder.version(), *partition_response);
   }
+  responder.send(response);
 }
 
 io::Flow<> handle_offset_for_leader_epoch(const Context& context, const Caller& caller,
