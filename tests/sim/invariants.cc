@@ -200,7 +200,11 @@ void Invariants::check_replica(const Disk& disk, const metadata::PartitionInfo& 
                                const metadata::SegmentInfo& segment, storage::Segment& replica) {
   const storage::SegmentKey key{topic.id, segment.id};
   Seen& seen = seen_[key][disk];
-  if (replica.status()) check_content(disk, topic, segment, replica, seen);
+  if (replica.status()) {
+    check_content(disk, topic, segment, replica, seen);
+  } else if (cluster_.has_bad_files(disk.node)) {
+    views_.note_damaged(disk.node, key);
+  }
   // After damage a replica may know less than before. It must then report the damage, unless the segment is sealed and
   // so has its end in the metadata.
   if (cluster_.has_bad_files(disk.node) && (segment.sealed() || !replica.status())) return;

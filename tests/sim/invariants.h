@@ -27,7 +27,9 @@ class Invariants {
  public:
   explicit Invariants(SimCluster& cluster)
       : cluster_(cluster),
-        promises_(cluster, [this](std::string what) { found(std::move(what)); }),
+        promises_(
+            cluster, [this](std::string what) { found(std::move(what)); },
+            [this](NodeId node, storage::SegmentKey segment) { views_.note_damaged(node, segment); }),
         history_([this](std::string what) { found(std::move(what)); }),
         views_(cluster, history_, [this](std::string what) { found(std::move(what)); }) {}
 

@@ -34,7 +34,10 @@ void Promises::on_sent(const io::SimSent& sent) {
     if (asked == asked_.end()) return;
     const std::vector<Question> questions = std::move(asked->second);
     asked_.erase(asked);
-    if (sent.frame.content) on_answer(sent.from, questions, *sent.frame.content);
+    if (sent.frame.content) return on_answer(sent.from, questions, *sent.frame.content);
+    if (sent.frame.content.error().code == ErrorCode::kCorrupt && cluster_.has_bad_files(sent.from)) {
+      unreadable_(sent.from, questions.front().segment);
+    }
     return;
   }
   if (!sent.frame.content) return;

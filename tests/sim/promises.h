@@ -17,9 +17,11 @@ namespace walrus::sim {
 
 class Promises {
  public:
-  /// `broken` gets a sentence that begins with the invariant's name.
-  Promises(SimCluster& cluster, std::function<void(std::string)> broken)
-      : cluster_(cluster), broken_(std::move(broken)) {}
+  using OnDamage = std::function<void(NodeId, storage::SegmentKey)>;
+  /// `broken` gets a sentence that begins with the invariant's name. `unreadable` gets each replica on a bad disk that
+  /// answers that it is corrupt: it may not even open.
+  Promises(SimCluster& cluster, std::function<void(std::string)> broken, OnDamage unreadable)
+      : cluster_(cluster), broken_(std::move(broken)), unreadable_(std::move(unreadable)) {}
 
   void on_sent(const io::SimSent& sent);
 
@@ -65,6 +67,7 @@ class Promises {
 
   SimCluster& cluster_;
   std::function<void(std::string)> broken_;
+  OnDamage unreadable_;
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::vector<Question>> asked_;  // by connection and call
   std::map<Key, Promise> promises_;
   std::uint64_t fences_answered_ = 0;

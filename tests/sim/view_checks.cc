@@ -142,7 +142,8 @@ void ViewChecks::check_holders(const metadata::View& view, const metadata::Parti
     return replica != nullptr ? replica->status().has_value() : std::ranges::find(*replicas, id) == replicas->end();
   });
   const bool was_damaged = std::ranges::any_of(  // a damaged replica that has gone down since its response
-      *replicas, [&](NodeId id) { return !cluster_.takes_clients(id) && cluster_.has_bad_files(id); });
+      *replicas,
+      [&](NodeId id) { return !cluster_.takes_clients(id) && damaged_.contains({id, {partition.id, segment.id}}); });
   if (same_disks && sound && !was_damaged && segment.replicas.size() < replicas->size() / 2 + 1) {
     broken_(fmt::format("I1: {} segment {} of {} replicas is sealed with {} holders", partition.name, segment.id,
                         replicas->size(), segment.replicas.size()));

@@ -29,6 +29,9 @@ class ViewChecks {
   void expect_restored(const std::string& topic) { restored_.insert(topic); }
   void expect_health(std::optional<std::uint64_t> full_at) { full_at_ = full_at; }
 
+  /// This replica was seen damaged, or has said so.
+  void note_damaged(NodeId node, storage::SegmentKey segment) { damaged_.emplace(node, segment); }
+
   /// False if the node had this view at the last call.
   bool check(NodeId node, const metadata::ViewPtr& view);
 
@@ -73,6 +76,7 @@ class ViewChecks {
   History& history_;
   std::function<void(std::string)> broken_;
   std::set<std::string> restored_;
+  std::set<std::pair<NodeId, storage::SegmentKey>> damaged_;
   std::optional<std::uint64_t> full_at_;
   std::map<NodeId, NodeView> nodes_;  // each node's last view
   std::map<storage::SegmentKey, Sealed> sealed_;
