@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/standard_streams.h"
+#include "base/version.h"
 
 namespace walrus::bench {
 namespace {
@@ -374,7 +375,7 @@ std::string finish(const CLI::App& app, const Arguments& arguments, Command& com
 std::variant<Command, int> parse_command_line(int argc, const char* const* argv) {
   Arguments arguments;
   CLI::App app{"Measures a Walrus cluster, and the limits of the machine that it runs on.", "walrus-bench"};
-  app.set_version_flag("--version", "walrus-bench " WALRUS_VERSION);
+  app.set_version_flag("--version", "walrus-bench " + software_version());
   app.require_subcommand(1);
   add_load_commands(app, arguments);
   add_produce_command(app, arguments);

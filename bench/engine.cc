@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/version.h"
 #include "bench/engine_systems.h"
 #include "bench/raw_sync.h"
 #include "bench/report.h"
@@ -197,7 +198,7 @@ std::string engine_table(const EnginePlan& plan, const EngineResult& result) {
 }
 
 std::string engine_json(const EnginePlan& plan, const EngineResult& result) {
-  nlohmann::ordered_json json = {{"version", WALRUS_VERSION},
+  nlohmann::ordered_json json = {{"version", software_version()},
                                  {"workload", "engine"},
                                  {"directory", plan.directory.string()},
                                  {"seconds", static_cast<double>(plan.duration.count()) / 1e9},

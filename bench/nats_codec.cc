@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "base/assert.h"
+#include "base/version.h"
 #include "bench/codec.h"
 
 namespace walrus::bench {
@@ -11,7 +12,8 @@ namespace {
 constexpr std::string_view kLineEnd = "\r\n";
 
 std::string connect_line() {
-  return "CONNECT {\"verbose\":false,\"pedantic\":false,\"lang\":\"c++\",\"version\":\"" WALRUS_VERSION "\"}\r\n";
+  return "CONNECT {\"verbose\":false,\"pedantic\":false,\"lang\":\"c++\",\"version\":\"" + software_version() +
+         "\"}\r\n";
 }
 
 /// The number after the last blank of "MSG <subject> <subscription> [<reply>] <bytes>".

@@ -8,6 +8,8 @@
 #include <chrono>
 #include <cmath>
 
+#include "base/version.h"
+
 namespace walrus::bench {
 namespace {
 
@@ -115,7 +117,7 @@ std::string load_table(const LoadTitle& title, const LoadResult& result) {
 std::string load_json(const LoadTitle& title, const LoadResult& result) {
   const LoadPlan& plan = title.plan;
   const double rate = per_second(result.done, result.seconds);
-  nlohmann::ordered_json json = {{"version", WALRUS_VERSION},
+  nlohmann::ordered_json json = {{"version", software_version()},
                                  {"workload", title.workload},
                                  {"peer", title.peer},
                                  {"address", title.address},
@@ -176,7 +178,7 @@ std::string raw_sync_table(const RawSyncPlan& plan, const RawSyncResult& result)
 }
 
 std::string raw_sync_json(const RawSyncPlan& plan, const RawSyncResult& result) {
-  const nlohmann::ordered_json json = {{"version", WALRUS_VERSION},
+  const nlohmann::ordered_json json = {{"version", software_version()},
                                        {"workload", "raw-sync"},
                                        {"directory", plan.directory.string()},
                                        {"bytes", plan.bytes},

@@ -15,6 +15,7 @@
 #include <thread>
 #include <unistd.h>
 
+#include "base/version.h"
 #include "bench/lane.h"
 #include "bench/scratch.h"
 #include "walrus/store.h"
@@ -155,7 +156,7 @@ std::string restart_table(const RestartPlan& plan, const RestartResult& result) 
 }
 
 std::string restart_json(const RestartPlan& plan, const RestartResult& result) {
-  nlohmann::ordered_json json = {{"version", WALRUS_VERSION},
+  nlohmann::ordered_json json = {{"version", software_version()},
                                  {"workload", "restart"},
                                  {"topics", plan.topics},
                                  {"record_bytes", plan.record_bytes},

@@ -8,6 +8,7 @@
 #include <span>
 
 #include "base/limits.h"
+#include "base/version.h"
 #include "cli/completion.h"
 #include "cli/connection_flags.h"
 #include "cli/console.h"
@@ -351,7 +352,7 @@ std::variant<CommandLine, int> parse_command_line(int argc, const char* const* a
   app.fallthrough();
   app.ignore_case();
   add_connection_flags(app, arguments.connection);
-  app.set_version_flag("--version", "walrus-cli " WALRUS_VERSION);
+  app.set_version_flag("--version", "walrus-cli " + software_version());
   add_topics(app, line, arguments);
   add_stream_commands(app, line, arguments);
   add_tail(app, line, arguments);

@@ -4,8 +4,7 @@
 add_library(walrus_options INTERFACE)
 target_include_directories(walrus_options INTERFACE ${PROJECT_SOURCE_DIR}/src)
 target_compile_features(walrus_options INTERFACE cxx_std_23)
-target_compile_definitions(walrus_options INTERFACE WALRUS_VERSION="${WALRUS_VERSION}"
-  BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION)
+target_compile_definitions(walrus_options INTERFACE BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION)
 target_compile_options(walrus_options INTERFACE -Wall -Wextra -Wno-missing-field-initializers -Wnon-virtual-dtor
   -Woverloaded-virtual -Wimplicit-fallthrough -Wzero-as-null-pointer-constant -fno-omit-frame-pointer
   $<$<BOOL:${WALRUS_WERROR}>:-Werror>)

@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/environment.h"
 #include "base/text_file.h"
+#include "base/version.h"
 #include "http_client/libcurl.h"
 #include "security/tls_context.h"
 
@@ -100,7 +101,7 @@ class Client::Handle {
     set(CURLOPT_PATH_AS_IS, 1L);  // a signature may cover the path
     set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
     set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2});
-    set(CURLOPT_USERAGENT, "walrus/" WALRUS_VERSION);
+    set(CURLOPT_USERAGENT, ("walrus/" + software_version()).c_str());
     set(CURLOPT_CONNECTTIMEOUT, kConnectSeconds);
     set(CURLOPT_LOW_SPEED_TIME, kSlowSeconds);
     set(CURLOPT_LOW_SPEED_LIMIT, kSlowBytesPerSecond);

@@ -14,6 +14,7 @@
 #include "backup/format/layout.h"
 #include "base/text_encoding.h"
 #include "base/text_file.h"
+#include "base/version.h"
 #include "net/tcp_acceptor.h"
 #include "protocol/typed_position.h"
 #include "server/kafka_listeners.h"
@@ -58,7 +59,7 @@ Result<CommandLine> parse_arguments(std::vector<std::string> arguments) {
       "Each flag is also a line of the file (without the dashes in front), and an environment variable\n"
       "(WALRUS_CLIENT_PORT for --client-port). Precedence: flag, then environment, then file.");
   app.name("walrusd");
-  app.set_version_flag("--version", "walrusd " WALRUS_VERSION);
+  app.set_version_flag("--version", "walrusd " + software_version());
   std::map<std::string, std::vector<std::string>> values;
   std::map<std::string, CLI::Option*> options;
   for (const Setting& setting : settings()) {

@@ -5,6 +5,7 @@
 #include <span>
 #include <utility>
 
+#include "base/version.h"
 #include "stats/process.h"
 
 namespace walrus::stats {
@@ -210,7 +211,7 @@ std::vector<float> Collector::history(const HistoryQuery& query) const {
 
 Report Collector::report() const {
   Report report;
-  report.set_version(WALRUS_VERSION);
+  report.set_version(software_version());
   report.set_uptime_ms(node_.uptime_ms);
   report.set_clock_ms(sources_.loop.wall_ms());
   report.set_disk_free_bytes(node_.disk_free_bytes);

@@ -9,6 +9,7 @@
 
 #include "api/mirrors.h"
 #include "api/shared_forms.h"
+#include "base/version.h"
 #include "metadata/state/feature_level.h"
 
 namespace walrus::stats {
@@ -140,7 +141,7 @@ std::string metrics_json(const NodeMetrics& metrics) {
                {"io_uring", metrics.io_uring},
                {"open_to_all", metrics.open_to_all},
                {"uptime_ms", metrics.uptime_ms},
-               {"version", WALRUS_VERSION},
+               {"version", software_version()},
                {"lost_segments", metrics.lost_segments},
                {"partitions_unavailable", metrics.partitions_unavailable()},
                {"partitions_short_of_copies", metrics.health.under_replicated},

@@ -9,6 +9,7 @@
 #include <variant>
 
 #include "base/limits.h"
+#include "base/version.h"
 #include "net/client/session_group.h"
 #include "protocol/name_word.h"
 #include "protocol/words.h"
@@ -254,7 +255,7 @@ void Connection::greet(const protocol::Hello& hello) {
   nulls_ = hello.nulls.value_or(nulls_);
   const std::string json = fmt::format(
       R"({{"version":"{}","node_id":{},"max_frame_bytes":{},"max_record_bytes":{},"max_write_bytes":{}}})",
-      WALRUS_VERSION, options.node, decoder_.max_frame_bytes(), limits::kMaxRecordBytes, protocol::kMaxWriteBytes);
+      software_version(), options.node, decoder_.max_frame_bytes(), limits::kMaxRecordBytes, protocol::kMaxWriteBytes);
   send(session_.responses().open(0), {Reply::Kind::kOkPayload, json});
   session_.schedule_turn();
 }

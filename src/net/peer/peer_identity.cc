@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/version.h"
 
 namespace walrus::net {
 
@@ -30,7 +31,7 @@ peer::Hello make_hello(const PeerIdentity& self, NodeId expected_node, std::uint
   hello.set_boot_id(uuid_field(self.boot_id));
   hello.set_expected_node(expected_node.value());
   hello.set_channel(channel);
-  hello.set_software("walrusd " WALRUS_VERSION);
+  hello.set_software("walrusd " + software_version());
   hello.set_peer_address(self.peer_address);
   hello.set_metadata_level(self.metadata_level);
   return hello;

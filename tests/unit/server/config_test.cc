@@ -11,6 +11,8 @@
 #include <unistd.h>
 #include <vector>
 
+#include "base/version.h"
+
 namespace walrus::server {
 namespace {
 
@@ -326,7 +328,7 @@ TEST(Config, HelpAndVersionAreInformation) {
        {"--node-id", "--raft-port", "6000", "8080", "./data", "WALRUS_MAX_SEGMENT_ENTRIES", "--config"}) {
     EXPECT_THAT(text, HasSubstr(part));
   }
-  EXPECT_EQ(std::get<Information>(read({"--version"}).value()).text, "walrusd " WALRUS_VERSION "\n");
+  EXPECT_EQ(std::get<Information>(read({"--version"}).value()).text, "walrusd " + software_version() + "\n");
 }
 
 }  // namespace

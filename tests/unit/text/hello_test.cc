@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/version.h"
 #include "net/client/byte_budget.h"
 #include "tests/unit/net/raw_client.h"
 #include "tests/unit/net/session_server.h"
@@ -24,9 +25,9 @@ TEST(Hello, TellsWhatTheConnectionMaySend) {
   options.node = NodeId(3);
   SessionServer server(options);
   RawClient client(server.port());
-  EXPECT_EQ(client.ask("HELLO"),
-            R"(OK {"version":")" WALRUS_VERSION R"(","node_id":3,"max_frame_bytes":65536,"max_record_bytes":16777216,)"
-            R"("max_write_bytes":25165824})");
+  EXPECT_EQ(client.ask("HELLO"), R"(OK {"version":")" + software_version() +
+                                     R"(","node_id":3,"max_frame_bytes":65536,"max_record_bytes":16777216,)"
+                                     R"("max_write_bytes":25165824})");
 }
 
 TEST(Hello, AllowsLargerFramesUpToItsLimitOnThisConnectionOnly) {

@@ -1,0 +1,7 @@
+#include "base/version.h"
+
+namespace walrus {
+
+std::string software_version() { return WALRUS_VERSION; }
+
+}  // namespace walrus
