@@ -29,15 +29,16 @@ std::string unfinished_directory(const Config& config) {
 std::optional<std::string> find_unfinished_restore(io::Disk& disk, const Config& config) {
   for (const std::string& name : disk.list(config.data_dir).value_or(std::vector<std::string>())) {
     const std::string path = fmt::format("{}/{}", config.data_dir, name);
-    if (path == unfinished_directory(config) || (config.join.empty() && name.starts_with(kUnfinishedPrefix)))
+    if (path == unfinished_directory(config) || (config.join.empty() && name.starts_with(kUnfinishedPrefix))) {
       return path;
+    }
   }
   return std::nullopt;
 }
 
 /// Whether the node has ever created or joined a cluster. A damaged identity is left to the start, which repairs it.
 bool was_in_a_cluster(io::Disk& disk, const Config& config) {
-  const Result<Identity> identity = disk.read_file(config.node_directory() + "/identity").and_then(parse_identity);
+  const Result<Identity> identity = parse_identity(disk.read_file(config.node_directory() + "/identity").value_or(""));
   return identity ? !identity->cluster_id.is_nil() : disk.list(config.node_directory() + "/raft").has_value();
 }
 
