@@ -78,7 +78,8 @@ void Consensus::receive(NodeId from, Message message) {
     return;
   }
   contacts_.heard_from(message.from, from, find_member(members_, message.from) != nullptr, loop_.now());
-  const bool stale = is_stale_rejection(message, core_->term(), match_index(message.from).value_or(0));
+  const std::uint64_t matched = match_index(message.from).value_or(0);
+  const bool stale = is_stale_rejection(message, core_->term(), matched);
   if (message.type == Message::Type::kAppendEntriesResult) {
     const io::Duration refusing = contacts_.record_response(message.from, stale, loop_.now());
     if (refusing > options_.timing.election_timeout) return step_down_to_resend(message.from);
@@ -89,14 +90,9 @@ void Consensus::receive(NodeId from, Message message) {
     if (message.term < core_->term()) return send(rejection_of_stale_leader(message, core_->term()));
     contacts_.heard_from_leader(loop_.now());
   }
-  switch (message.type) {
-    case Message::Type::kRequestVote:
-      return process(handle_vote_request(std::move(message)));
-    case Message::Type::kAppendEntries:
-      return receive_entries(std::move(message));
-    default:
-      return process(core_->receive(loop_.now(), std::move(message)));
-  }
+  if (message.type == Message::Type::kRequestVote) return process(handle_vote_request(std::move(message)));
+  if (message.type == Message::Type::kAppendEntries) return receive_entries(std::move(message));
+  process(core_->receive(loop_.now(), with_matched_entries(std::move(message), matched)));
 }
 
 /// The member has lost entries that it had accepted: its directory was restored from a backup, or its disk does not

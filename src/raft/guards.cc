@@ -82,6 +82,13 @@ bool is_stale_rejection(const Message& message, std::uint64_t own_term, std::uin
          message.rejected <= match_index;
 }
 
+Message with_matched_entries(Message message, std::uint64_t match_index) {
+  if (message.type == Type::kAppendEntriesResult && message.rejected > match_index) {
+    message.index = std::max(message.index, match_index);
+  }
+  return message;
+}
+
 bool is_late_vote(const Message& message, State own_state) {
   return message.type == Type::kRequestVoteResult && own_state != State::kCandidate;
 }

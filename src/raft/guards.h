@@ -59,6 +59,11 @@ std::uint64_t commit_shown_by_change(const Message& message, const Log& log, std
 /// Bug: libraft's leader counts too many entries as in flight, and sends this member no more.
 bool is_stale_rejection(const Message& message, std::uint64_t own_term, std::uint64_t match_index);
 
+/// The message, or, for a rejection, the same with a last index of at least `match_index`. If the member has lost
+/// entries that it had accepted, its next rejection is then a stale one, which Consensus notices.
+/// Bug: libraft's leader moves its next index to or below the match index, against its own assertion.
+Message with_matched_entries(Message message, std::uint64_t match_index);
+
 // Votes.
 
 /// True for a response to a vote request that must be dropped, since the member is no candidate any more.

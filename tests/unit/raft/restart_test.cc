@@ -72,5 +72,31 @@ TEST(Consensus, APreVoteFromBeforeARestartDoesNotRaiseTheTerm) {
   EXPECT_EQ(follower.member->vote().term, term);
 }
 
+// The leader probes the member, and hears that its log ends before the match index.
+TEST(Consensus, AMemberThatReturnsLateWithAnOlderDirectoryGetsWhatItLacks) {
+  for (const int missed : {5, 300}) {  // within the leader's log, and before its snapshot
+    SCOPED_TRACE(fmt::format("{} entries missed", missed));
+    RaftGroup group(test_seed(), {});
+    group.start_voters(3);
+    const auto commit = [&](int entries) {
+      for (int i = 0; i < entries; ++i) group.propose_and_wait();
+      return group.run_until([&] { return group.converged(); });
+    };
+    ASSERT_TRUE(commit(5));
+    GroupNode& follower = group.node(group.leader()->id == NodeId(1) ? 2 : 1);
+    auto backup = follower.disk->image_after_power_cut(group.world, io::CrashModel::kLoseUnsynced, 1);
+    ASSERT_TRUE(commit(5));
+    follower.crash(io::CrashModel::kLoseUnsynced);
+    group.world.run_for(5s);
+    ASSERT_TRUE(commit(missed));
+    group.world.run_for(5s);
+    follower.disk = std::move(backup);
+    ASSERT_TRUE(follower.start());
+    ASSERT_TRUE(group.run_until([&] { return group.converged(); }, 5s)) << group.describe();
+    ASSERT_TRUE(commit(1));
+    group.expect_acknowledged_exactly_once(group.members_up());
+  }
+}
+
 }  // namespace
 }  // namespace walrus::raft::test
