@@ -8,7 +8,9 @@
 #include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <csignal>
 #include <fstream>
+#include <unistd.h>
 #include <utility>
 
 #include "base/code_probe.h"
@@ -101,6 +103,13 @@ bool repeats_exactly(ChaosOptions options, const walrus::sim::ChaosReport& first
   return false;
 }
 
+/// An assertion of libraft ends the process without passing through the log, which would name the seed.
+void name_seed_at_abort(std::uint64_t seed) {
+  static std::string line;
+  line = fmt::format("seed {} has aborted at commit {}\n", seed, WALRUS_COMMIT);
+  std::signal(SIGABRT, [](int) { (void)::write(STDERR_FILENO, line.data(), line.size()); });
+}
+
 int run(const Told& told, const ChaosOptions& base) {
   Progress progress(base.seed, told.seeds);
   std::uint64_t red = 0;
@@ -108,6 +117,7 @@ int run(const Told& told, const ChaosOptions& base) {
   for (std::uint64_t i = 0; i < told.seeds; ++i) {
     ChaosOptions options = base;
     options.seed = base.seed + i;
+    name_seed_at_abort(options.seed);
     std::string trace;
     if (told.twice) options.trace = &trace;
     if (!options.verbose) {  // then only a failed assertion is logged

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # ./dev sim [args…]: whole clusters on virtual time (walrus-sim --help); without arguments 200 seeds, on all cores.
-# ./dev sim --all-cores N [args…]: N seeds, on all cores.
+# ./dev sim --all-cores N [args…]: N seeds from 1 or from --seed, on all cores.
+# ./dev sim --raft-assertions [any of these]: with a libraft that has its assertions (libraft.sh).
 # ./dev sim --probes N [args…]: the same; also fails if a probe of base/code_probe.h is never reached.
 # ./dev sim --crash-points [args…]: power cuts of the storage engine, one at every change of its disk (walrus-crash-points
 # --help). Without arguments also of the embedded store, which takes longer (WALRUS_POWER_CUT_RUNS=n: n programs).
@@ -10,12 +11,22 @@
 # sim_on_all_cores <program> <seeds> [arguments…]: divides the seeds among the cores. Fails if one of them fails.
 # With $probes, each core writes the counts of its probes to a file in that folder.
 sim_on_all_cores() {
-  local program=$1 seeds=$2 cores job pids=() status=0
+  local program=$1 seeds=${2:-} first=1 arguments=() job each pids=() status=0
+  [[ $seeds =~ ^[1-9][0-9]*$ ]] || fail "the number of seeds is missing, or is not a number: '$seeds'"
   shift 2
-  cores=$(nproc)
-  local each=$(((seeds + cores - 1) / cores))
-  for ((job = 0; job < cores; ++job)); do
-    "$program" --seed $((1 + job * each)) --seeds "$each" ${probes:+--probes-to "$probes/$job"} "$@" &
+  while [ $# -gt 0 ]; do
+    if [ "$1" = --seed ]; then
+      first=${2:-}
+      [[ $first =~ ^(0|[1-9][0-9]{0,17})$ ]] || fail "--seed needs a number, not '$first'"
+      shift
+    else
+      arguments+=("$1")
+    fi
+    shift
+  done
+  for ((job = JOBS; seeds > 0; --job, first += each, seeds -= each)); do
+    each=$(((seeds + job - 1) / job))
+    "$program" --seed "$first" --seeds "$each" ${probes:+--probes-to "$probes/$job"} "${arguments[@]}" &
     pids+=($!)
   done
   for job in "${pids[@]}"; do wait "$job" || status=1; done
@@ -44,7 +55,17 @@ cut_embedded_store() {
 }
 
 dev_sim() {
-  local program=walrus-sim embedded=no probes=
+  local program=walrus-sim embedded=no probes='' argument
+  for argument in "$@"; do
+    shift
+    if [ "$argument" = --raft-assertions ]; then
+      # shellcheck source=tools/dev/libraft.sh
+      source "$ROOT/tools/dev/libraft.sh"
+      use_libraft_with_assertions
+    else
+      set -- "$@" "$argument"
+    fi
+  done
   if [ "${1:-}" = --planted-bugs ]; then
     program=walrus-sim-planted
     shift
