@@ -15,8 +15,14 @@ if(NOT CMAKE_UNITY_BUILD)  # a name of one file in another one means nothing the
 endif()
 if(WALRUS_SANITIZE)
   # Not, at each access to a member, what AddressSanitizer finds when it goes wrong: a quarter of the compiler's time.
-  target_compile_options(walrus_options INTERFACE -fsanitize=${WALRUS_SANITIZE} -fno-sanitize-recover=all
+  set(WALRUS_SANITIZER_FLAGS -fsanitize=${WALRUS_SANITIZE} -fno-sanitize-recover=all
     -fno-sanitize=null,object-size,vptr,function,pointer-overflow)
+  # These builds take longer to compile than to run, TSan's by far. So they get a quicker code generator, and TSan less inlining.
+  list(APPEND WALRUS_SANITIZER_FLAGS "SHELL:-mllvm -fast-isel")
+  if(WALRUS_SANITIZE STREQUAL thread)
+    list(APPEND WALRUS_SANITIZER_FLAGS "SHELL:-mllvm -inline-threshold=25")
+  endif()
+  target_compile_options(walrus_options INTERFACE ${WALRUS_SANITIZER_FLAGS})
   target_link_options(walrus_options INTERFACE -fsanitize=${WALRUS_SANITIZE})
 endif()
 if(WALRUS_FUZZ)
@@ -51,7 +57,5 @@ function(walrus_proto name)
   target_include_directories(walrus_${name}_proto SYSTEM PUBLIC ${CMAKE_CURRENT_BINARY_DIR})
   target_compile_features(walrus_${name}_proto PUBLIC cxx_std_23)
   target_link_libraries(walrus_${name}_proto PUBLIC protobuf::libprotobuf)
-  if(WALRUS_SANITIZE)
-    target_compile_options(walrus_${name}_proto PRIVATE -fsanitize=${WALRUS_SANITIZE})
-  endif()
+  target_compile_options(walrus_${name}_proto PRIVATE ${WALRUS_SANITIZER_FLAGS})
 endfunction()

@@ -21,10 +21,7 @@ add_executable(walrus-sim main.cc hunt.cc)
 add_dependencies(walrus-sim walrus_commit)
 target_include_directories(walrus-sim PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(walrus-sim PRIVATE walrus_sim CLI11::CLI11)
-walrus_compile_as(walrus-sim test)
-if(NOT WALRUS_SANITIZE)
-  target_link_libraries(walrus-sim PRIVATE PkgConfig::JEMALLOC)
-endif()
+walrus_compile_as(walrus-sim data_path)  # the linker takes each inline function from the first object that has it
 
 # walrus-sim with the bugs of base/planted_bug.h. It compiles the sources that can have a bug once more, and the linker takes
 # these objects in place of the libraries'. So in a library, such a source shares no unity file with a source that is not listed.
@@ -45,6 +42,10 @@ target_compile_definitions(walrus-sim-planted PRIVATE WALRUS_PLANTED_BUGS)
 target_include_directories(walrus-sim-planted PRIVATE ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(walrus-sim-planted PRIVATE walrus_sim CLI11::CLI11 PkgConfig::RAFT)
 walrus_compile_as(walrus-sim-planted data_path)
+if(NOT WALRUS_SANITIZE)
+  target_link_libraries(walrus-sim PRIVATE PkgConfig::JEMALLOC)
+  target_link_libraries(walrus-sim-planted PRIVATE PkgConfig::JEMALLOC)
+endif()
 
 walrus_test(sim_test SOURCES cluster_sim_test.cc compaction_test.cc dead_letters_test.cc fetch_session_test.cc history_test.cc degraded_leader_test.cc roll_cause_test.cc transfer_test.cc degraded_node_test.cc weaker_fsync_test.cc wrong_clock_test.cc LIBS walrus_sim TIMEOUT 300
   PROCESSORS 3)  # they never wait: real nodes that run beside them need the other core
