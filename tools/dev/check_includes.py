@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""check_includes.py BUILD JOBS sources|tests: compiles each of these files alone, without generating code, and prints the errors.
+"""check_includes.py BUILD JOBS sources|tests [BASE]: compiles each of these files alone, without generating code, and prints the errors.
+With BASE, a commit, only those that the changes since then can affect.
 
 The build joins the sources of a module and gives all of them one precompiled header, so it does not notice a missing
 #include. To be quick all the same, sources that include the same heavy headers share a precompiled header of exactly those,
@@ -13,21 +14,18 @@ import concurrent.futures
 import functools
 import hashlib
 import pathlib
-import re
 import subprocess
 import sys
 import tempfile
 from typing import NamedTuple
 
-from compile_commands import Project, read_project
+from changes import changed_files, may_offer_less, sources_that_read
+from compile_commands import Header, Project, read_project
 
 COMPILER = "clang++-19"
-INCLUDE = re.compile(r'^#include ([<"])(.+?)[>"]', re.MULTILINE)
-CONDITIONAL = re.compile(r"^#if.*?^#endif", re.MULTILINE | re.DOTALL)
 OWN_BYTE_COST = 10  # our headers instantiate templates, where those of libraries mostly define them
 MIN_SAVING = 3_000_000  # bytes of library headers that a precompiled header must save its sources from parsing
 
-Header = str  # the absolute path of one of ours, or <name>
 Errors = concurrent.futures.Future[str]
 
 
@@ -43,19 +41,9 @@ NOTHING = Precompiled([], frozenset(), None)
 class Check:
     def __init__(self, project: Project, work: pathlib.Path, pool: concurrent.futures.Executor) -> None:
         self.project, self.work, self.pool = project, work, pool
+        self.includes = project.includes
         self.results: list[Errors] = []
         self.by_source: dict[str, Errors] = {}
-
-    @functools.cache
-    def includes(self, file: Header) -> frozenset[Header]:
-        """All that the file includes, itself or through our headers."""
-        found: set[Header] = set()
-        path = pathlib.Path(file)
-        for bracket, name in INCLUDE.findall("" if file[0] == "<" else CONDITIONAL.sub("", path.read_text(encoding="utf-8"))):
-            directories = [path.parent] * (bracket == '"') + self.project.include_directories
-            header = next((str(each / name) for each in directories if (each / name).is_file()), f"<{name}>")
-            found |= {header} | self.includes(header)
-        return frozenset(found)
 
     @functools.cache
     def files(self, header: Header) -> frozenset[str]:
@@ -119,21 +107,36 @@ class Check:
             self.check(subset, precompiled)
 
 
+def affected(project: Project, base: str, build: pathlib.Path) -> list[str]:
+    """Changed sources, a source of one line for each changed header, and the sources that include a header which may offer less."""
+    changed = changed_files(base)
+    reduced = {file for file in changed if file.endswith((".h", ".proto")) and may_offer_less(file, base)}
+    sources = sources_that_read(project, reduced | {file for file in changed if file.endswith(".cc")})
+    for header in changed & frozenset[Header]().union(*(project.includes(str(source)) for source in project.sources)):
+        alone = build.resolve() / "headers" / f"{pathlib.Path(header).relative_to(pathlib.Path.cwd())}.cc"
+        alone.parent.mkdir(parents=True, exist_ok=True)
+        alone.write_text(f'#include "{header}"\n', encoding="utf-8")
+        sources.add(str(alone))
+    return sorted(sources)
+
+
 def main() -> None:
     build, jobs = pathlib.Path(sys.argv[1]), int(sys.argv[2])
     project = read_project(build, tests=sys.argv[3] == "tests")
-    passed_file = build / f"{sys.argv[3]}_that_compile_alone"
+    base = sys.argv[4] if len(sys.argv) > 4 else ""
+    sources = affected(project, base, build) if base else list(map(str, project.sources))
+    passed_file = build / f"{sys.argv[3]}_that_compile_alone{'_of_a_change' if base else ''}"
     passed_before = set(passed_file.read_text(encoding="utf-8").split()) if passed_file.exists() else set()
     with tempfile.TemporaryDirectory(dir=build) as work, concurrent.futures.ThreadPoolExecutor(jobs) as pool:
         check = Check(project, pathlib.Path(work), pool)
-        hashes = {str(source): check.input_hash(str(source)) for source in project.sources}
+        hashes = {source: check.input_hash(source) for source in sources}
         check.check([source for source in hashes if hashes[source] not in passed_before], NOTHING)
         errors = "".join(result.result() for result in check.results)
     failed = {source for source, result in check.by_source.items() if result.result()}
     passed_file.write_text("".join(f"{hashes[source]}\n" for source in hashes if source not in failed), encoding="utf-8")
     if errors:
         sys.exit(errors.strip())
-    print(f"{len(project.sources)} {sys.argv[3]} compile alone")
+    print(f"{len(sources)} {sys.argv[3]} compile alone" + (f": those that the changes since {base[:8]} can affect" if base else ""))
 
 
 if __name__ == "__main__":

@@ -1,17 +1,35 @@
 """What a build directory compiles, for checks that run the compiler's front end in their own way."""
 
+import dataclasses
+import functools
 import json
 import pathlib
+import re
 import shlex
-from typing import NamedTuple
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+INCLUDE = re.compile(r'^#include ([<"])(.+?)[>"]', re.MULTILINE)
+CONDITIONAL = re.compile(r"^#if.*?^#endif", re.MULTILINE | re.DOTALL)
+
+Header = str  # the absolute path of one of ours, or <name>
 
 
-class Project(NamedTuple):
+@dataclasses.dataclass(eq=False)
+class Project:
     sources: list[pathlib.Path]  # our own, lower layers first
     flags: list[str]  # they fit every source: all include directories and definitions of all targets
     include_directories: list[pathlib.Path]  # our own
+
+    @functools.cache
+    def includes(self, file: Header) -> frozenset[Header]:
+        """All that the file includes, itself or through our headers."""
+        found: set[Header] = set()
+        path = pathlib.Path(file)
+        for bracket, name in INCLUDE.findall("" if file[0] == "<" else CONDITIONAL.sub("", path.read_text(encoding="utf-8"))):
+            directories = [path.parent] * (bracket == '"') + self.include_directories
+            header = next((str(each / name) for each in directories if (each / name).is_file()), f"<{name}>")
+            found |= {header} | self.includes(header)
+        return frozenset(found)
 
 
 def read_project(build: pathlib.Path, *, tests: bool) -> Project:

@@ -40,16 +40,17 @@ generate_headers() {
     src/metadata/{backup,client,mirror,partition}_commands.pb.h src/stats/stats.pb.h walrus_commit
 }
 
-# lint_includes sources|tests
+# lint_includes sources|tests [base commit]
 lint_includes() {
   generate_headers
-  "${FAST_MALLOC[@]}" "$ROOT/tools/dev/check_includes.py" "$(build_dir lint)" "$JOBS" "$1" ||
+  "${FAST_MALLOC[@]}" "$ROOT/tools/dev/check_includes.py" "$(build_dir lint)" "$JOBS" "$@" ||
     fail "a source does not compile alone: an #include is missing, or a name hides another" "one file again: ./dev lint FILE"
 }
 
+# lint_product <base commit>: of all sources if that is empty.
 lint_product() {
   generate_headers
-  "${FAST_MALLOC[@]}" "$ROOT/tools/dev/tidy_product.py" "$(build_dir lint)" ||
+  "${FAST_MALLOC[@]}" "$ROOT/tools/dev/tidy_product.py" "$(build_dir lint)" "$1" ||
     fail "clang-tidy found something" "the checks and their limits: .clang-tidy" "one file again: ./dev lint FILE"
 }
 
@@ -66,7 +67,7 @@ dev_lint() {
   case ${1:-} in
     --text) ;;
     '')
-      lint_product
+      lint_product ''
       lint_includes sources
       ;;
     *) lint_files "$@" ;;

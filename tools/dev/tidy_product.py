@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""tidy_product.py BUILD: runs clang-tidy over all sources but the tests, and prints what it finds.
+"""tidy_product.py BUILD [BASE]: runs clang-tidy over all sources but the tests, and prints what it finds. With BASE, a commit, only over
+those that have changed since then, or include a file that has.
 
 Its checks also walk the headers of libraries, which takes longer than our code. So the sources are joined into two files.
 """
@@ -10,6 +11,7 @@ import re
 import subprocess
 import sys
 
+from changes import changed_files, sources_that_read
 from compile_commands import ROOT, read_project
 
 
@@ -38,12 +40,16 @@ def tidy(joined: pathlib.Path, sources: list[pathlib.Path], flags: list[str]) ->
 def main() -> None:
     build = pathlib.Path(sys.argv[1])
     project = read_project(build, tests=False)
-    sources = project.sources
+    base = sys.argv[2] if len(sys.argv) > 2 else ""
+    sources = set(map(str, project.sources))
+    if base and not any(file.endswith("/.clang-tidy") for file in changed_files(base)):
+        sources = sources_that_read(project, changed_files(base))
+    chosen = [[source for source in part if str(source) in sources] for part in parts(project.sources)]
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
-        jobs = [pool.submit(tidy, build / f"joined_{number}.cc", part, project.flags) for number, part in enumerate(parts(sources))]
+        jobs = [pool.submit(tidy, build / f"joined_{number}.cc", part, project.flags) for number, part in enumerate(chosen) if part]
     if findings := "".join(job.result() for job in jobs):
         sys.exit(findings)
-    print(f"clang-tidy: {len(sources)} sources are clean")
+    print(f"clang-tidy: {len(sources)} sources are clean" + (f": those that the changes since {base[:8]} can affect" if base else ""))
 
 
 if __name__ == "__main__":
