@@ -6,3 +6,4 @@ foreach(name accidents_test copy_test directory_test export_test fork_test real_
     SKIP_REGULAR_EXPRESSION "needs (the S3 server|birth times)" ENVIRONMENT
     "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness;WALRUSD=$<TARGET_FILE:walrusd>;WALRUS_CLI=$<TARGET_FILE:walrus-cli>;STORE_PROGRAM=$<TARGET_FILE:released_store_program>")
 endforeach()
+set_property(TEST bucket.directory_test bucket.s3_test APPEND PROPERTY LABELS threads)

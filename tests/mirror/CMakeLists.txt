@@ -6,3 +6,4 @@ foreach(script ${scripts})
     PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} TIMEOUT 600 COST 40 LABELS process ENVIRONMENT
     "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness:${PROJECT_SOURCE_DIR}/tests/wire:${PROJECT_SOURCE_DIR}/tests/differential;WALRUSD=$<TARGET_FILE:walrusd>;WALRUS_CLI=$<TARGET_FILE:walrus-cli>")
 endforeach()
+set_property(TEST mirror.copy_test mirror.promotion_test APPEND PROPERTY LABELS threads)

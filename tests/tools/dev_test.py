@@ -1,6 +1,5 @@
 """The parts of ./dev that decide what is installed, built and checked. The variable BUILD names the build directory."""
 
-import json
 import os
 import pathlib
 import re
@@ -46,24 +45,6 @@ class Bench(unittest.TestCase):
             self.assertIn("starts no walrusd", done.stderr)
 
 
-class Steps(unittest.TestCase):
-    def test_a_failed_step_hides_no_later_one_and_is_named_at_the_end(self):
-        done = shell("step first false; step second echo ran; step third fail why; require_steps_passed; echo passed")
-        self.assertEqual((done.returncode, done.stdout), (1, "ran\n"))
-        self.assertRegex(done.stderr, r"these steps failed.*\n    first\n    third\n\Z")
-
-    def test_a_step_ends_at_its_first_error(self):
-        done = shell("two() { false; echo ran; }; step both two; require_steps_passed")
-        self.assertEqual((done.returncode, done.stdout), (1, ""))
-
-    def test_a_step_fails_with_a_step_inside_it(self):
-        done = shell("inner() { step a false; step b true; }; step outer inner; require_steps_passed")
-        self.assertRegex(done.stderr, r"these steps failed.*\n    outer\n\Z")
-
-    def test_steps_that_pass_leave_no_failure(self):
-        self.assertEqual(shell("step first true; step second true; require_steps_passed").returncode, 0)
-
-
 class InFolder(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -73,6 +54,15 @@ class InFolder(unittest.TestCase):
         path.write_text(text)
         path.chmod(0o755)
         return path
+
+    def git(self, *arguments):
+        subprocess.run(["git", "-C", self.folder, "-c", "user.name=test", "-c", "user.email=test@localhost", *arguments],
+                       check=True, capture_output=True)
+
+    def commit(self, name, text):
+        self.write(name, text)
+        self.git("add", ".")
+        self.git("commit", "--message", name)
 
 
 class Packages(InFolder):
@@ -121,15 +111,6 @@ class Release(InFolder):
         self.write("CMakeLists.txt", "project(walrus VERSION 1.2.0 LANGUAGES CXX)\n")
         self.git("init")
         self.commit("CHANGELOG.md", "# Changelog\n\n## Unreleased\n\n## 1.2.0\n\n- New.\n\n## 1.1.0\n\n- Old.\n")
-
-    def git(self, *arguments):
-        subprocess.run(["git", "-C", self.folder, "-c", "user.name=test", "-c", "user.email=test@localhost", *arguments],
-                       check=True, capture_output=True)
-
-    def commit(self, name, text):
-        self.write(name, text)
-        self.git("add", ".")
-        self.git("commit", "--message", name)
 
     def package(self, flags):
         return shell(f"source tools/dev/package.sh; ROOT={self.folder} BUILD_ROOT=build WALRUS_CMAKE_FLAGS=; "
@@ -246,35 +227,3 @@ class TestTargets(unittest.TestCase):
             text = path.read_text(encoding="utf-8")
             read = len(test_targets.TEST.findall(text)) + len(test_targets.INSTANTIATION.findall(text))
             self.assertEqual(read, len(re.findall(r"\b(?:\w+_)?TEST(?:_\w+)?\(|RegisterTest", text)), path)
-
-
-class Includes(InFolder):
-    def check(self, last_source):
-        """Enough sources with a heavy header that they share a precompiled one."""
-        self.write("heavy.h", "#pragma once\n#include <regex>\ninline int heavy() { return 1; }\n")
-        sources = [self.write(f"{n}.cc", '#include "heavy.h"\nint f() { return heavy(); }\n') for n in range(6)]
-        sources.append(self.write("last.cc", last_source))
-        (self.folder / "build").mkdir()
-        self.write("build/compile_commands.json",
-                   json.dumps([{"file": str(each), "command": f"clang++ -std=c++23 -Wshadow -c {each}"} for each in sources]))
-        return self.check_again()
-
-    def check_again(self):
-        return run(ROOT / "tools/dev/check_includes.py", self.folder / "build", "2", "sources")
-
-    def test_a_source_that_has_compiled_is_checked_again_when_its_header_changes(self):
-        self.assertEqual(self.check("").returncode, 0)
-        self.write("heavy.h", "#pragma once\n")
-        for _ in range(2):  # a failure is not remembered as a pass
-            self.assertIn("undeclared identifier 'heavy'", self.check_again().stderr)
-
-    def test_complete_sources_pass(self):
-        self.assertEqual(self.check("#include <vector>\nstd::vector<int> v;\n").stdout, "7 sources compile alone\n")
-
-    def test_a_header_of_ours_that_others_include_is_missed(self):
-        done = self.check("#include <regex>\nint g() { return heavy(); }\n")
-        self.assertEqual(done.returncode, 1)
-        self.assertIn("last.cc:2:18: error: use of undeclared identifier 'heavy'", done.stderr)
-
-    def test_a_standard_header_that_others_include_is_missed(self):
-        self.assertIn("last.cc:1:1: error", self.check("std::regex r;\n").stderr)

@@ -1,85 +1,108 @@
 # shellcheck shell=bash
-# ./dev ci [--quick | --readme-first] [--full]: what must hold before a change lands. All steps run, also after one has failed.
+# ./dev ci [options]: chooses among the steps of ci_steps.sh, runs all of them, also after one has failed, and lists their times.
 
-# ci_sanitized <preset> <target> [ctest arguments…]. Only the build without sanitizers runs
-#   - tests labelled `slow`, which wait for clocks and repeat loops;
-#   - the second run of process tests, with one shard;
-#   - targets that CMakeLists.txt leaves out here: benchmarks, chaos, examples;
-#   - tests that take minutes with sanitizers and cover little more than others: two long stories and all but the first seed of a
-#     simulated cluster, a second kind of power cut, repairs, identities and frozen leaders of real nodes.
-ci_sanitized() {
-  local preset=$1 target=$2
-  shift 2
-  ensure_deps sanitizers
-  build "$preset" "$target"
-  ASAN_OPTIONS=detect_stack_use_after_return=1:strict_string_checks=1:quarantine_size_mb=16:malloc_context_size=6 \
-    UBSAN_OPTIONS=print_stacktrace=1 \
-    TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1 \
-    ASAN_SYMBOLIZER_PATH=/usr/bin/llvm-symbolizer-19 \
-    TSAN_SYMBOLIZER_PATH=/usr/bin/llvm-symbolizer-19 \
-    GTEST_FILTER='-Seeds/*:ClusterSim.*:*Seed2:*Seed3:*/F16Seed*:*/F23Seed*:PowerCutTest.APowerCutWhile*' \
-    run_ctest "$preset" --label-exclude slow --exclude-regex '^shards1\.|^shards2\.(Repair|Identity|Failover\.OfAFrozen)' "$@"
+# A file for each step that was chosen and has not passed since. It holds the first new seed and the base commit of that run,
+# so that --failed repeats the same check.
+CI_UNFINISHED=$BUILD_ROOT/unfinished-steps
+
+# ci_names <part…>: the steps of these parts, in this order.
+ci_names() {
+  local part
+  for part in "$@"; do awk -v part="$part" '$1 == part { print $2 }' <<<"$CI_STEPS"; done
 }
 
-ci_quick() {
-  step "format" "$ROOT/dev" format --check
-  step "layers, sizes, links, scripts and their types" "$ROOT/dev" lint --text
+ci_title() { awk -v name="$1" '$2 == name { $1 = $2 = ""; print substr($0, 3) }' <<<"$CI_STEPS"; }
+
+# The commit at which the work in this clone began: where it leaves its upstream branch, or else the first commit that the clone had.
+# Prints nothing if that is unknown.
+ci_default_base() {
+  git merge-base HEAD '@{upstream}' 2>/dev/null ||
+    git merge-base HEAD "$(git reflog --format=%H 2>/dev/null | tail -n 1)" 2>/dev/null || true
 }
 
-ci_readme() {
-  step "./dev run and the README's examples" ci_readme_examples
-  step "./dev test" "$ROOT/dev" test
+# ci_read_options <argument…>: sets `chosen`, `base` and `again`.
+ci_read_options() {
+  local parts=(quick readme gate) full=() only=() name has_parts='' has_base=''
+  while [ $# -gt 0 ]; do
+    case $1 in
+      --quick) parts=(quick) has_parts=1 ;;
+      --readme-first) parts=(readme quick gate) has_parts=1 ;;
+      --full) full=(full) ;;
+      --all) base='' has_base=1 ;;
+      --failed) again=1 ;;
+      --since=* | --only=*) set -- "$1" "${1%%=*}" "${1#*=}" "${@:2}" ;;
+      --since)
+        base=$(git rev-parse --quiet --verify "${2:-}^{commit}") || fail "--since needs a commit, not '${2:-}'"
+        has_base=1
+        shift
+        ;;
+      --only)
+        [[ ${2:-} == *[!,\ ]* ]] || fail "--only needs a step" "./dev ci --list names them"
+        for name in ${2//,/ }; do
+          [ -n "$(ci_title "$name")" ] || fail "there is no step $name" "the steps: $(ci_names quick readme gate full | xargs)"
+          only+=("$name")
+        done
+        shift
+        ;;
+      --list)
+        awk '{ print substr($0, index($0, " " $2) + 1) ($1 == "full" ? " (--full)" : "") }' <<<"$CI_STEPS"
+        exit
+        ;;
+      *) fail "./dev ci takes --quick, --readme-first, --full, --only, --failed, --list, --since and --all, not $1" ;;
+    esac
+    shift
+  done
+  [ -z "$again" ] || [ -z "${only[*]}$has_parts$has_base" ] || fail "--failed repeats steps as they ran, and takes no other option"
+  [ -z "${only[*]}" ] || [ -z "$has_parts" ] || fail "--only goes with neither --quick nor --readme-first"
+  if [ -z "$again${only[*]}" ]; then
+    mapfile -t chosen < <(ci_names "${parts[@]}" "${full[@]}")
+    return
+  fi
+  for name in $(ci_names quick readme gate full); do
+    if [[ " ${only[*]} " == *" $name "* || ($again && -f $CI_UNFINISHED/$name) ]]; then chosen+=("$name"); fi
+  done
 }
 
-# The script needs Python, which ./dev run does not install. Nothing else of the tests is there, as for a new user.
-ci_readme_examples() {
-  ensure_deps python
-  "$ROOT/tests/tools/readme_test"
+ci_is_chosen() { [[ " ${chosen[*]} " == *" $1 "* ]]; }
+
+# ci_run <step>: adds a line to `summary`.
+ci_run() {
+  local name=$1 started=$SECONDS failures=${#FAILED_STEPS[@]} outcome=FAILED
+  # shellcheck disable=SC2034  # the steps read them
+  read -r CI_NEW_SEED CI_BASE <"$CI_UNFINISHED/$name"
+  ci_manage_background "$name"
+  step "$name ($(ci_title "$name"))" "ci_step_${name//-/_}"
+  if [ ${#FAILED_STEPS[@]} -eq "$failures" ]; then
+    outcome=passed
+    rm -f "$CI_UNFINISHED/$name"
+  fi
+  summary+=("$(printf '%-12s %5d s  %s' "$name" $((SECONDS - started)) $outcome)")
 }
 
-# Counting instructions uses one core, so it runs beside clang-tidy. Its output comes last.
-ci_gate() {
-  local log=$BUILD_ROOT/budget.log budget status=0
-  step "the programs that no test needs" build dev
-  "$ROOT/dev" bench budget >"$log" 2>&1 &
-  budget=$!
-  step "clang-tidy" lint_product
-  wait "$budget" || status=$?
-  step "what a request costs" ci_show_outcome "$log" $status
-}
-
-# ci_show_outcome <log> <exit status>: of a command that has run in the background.
-ci_show_outcome() {
-  cat "$1" >&2
-  return "$2"
-}
-
-ci_full() {
-  step "planted bugs that the simulator must find" "$ROOT/dev" sim --planted-bugs
-  step "simulated disks that forget their last writes" "$ROOT/dev" sim --all-cores 30 --time 20 --workloads lost-writes
-  step "simulated sites that change roles" "$ROOT/dev" sim --all-cores 30 --time 1 --workloads mirror-failovers
-  step "200 seeds of simulated clusters, which must reach every probe" "$ROOT/dev" sim --probes 200 --time 20
-  step "real nodes under real faults" "$ROOT/dev" chaos
-  step "missing includes" lint_includes sources
-  step "missing includes of tests" lint_includes tests
-  step "ASan and UBSan" ci_sanitized asan all_tests
-  step "TSan where threads meet" ci_sanitized tsan tests_threads --label-regex threads
+ci_run_all() {
+  local chosen=() summary=() again='' base name started=$SECONDS
+  base=$(ci_default_base)
+  ci_read_options "$@"
+  if [ ${#chosen[@]} -eq 0 ]; then
+    [ -d "$CI_UNFINISHED" ] || fail "./dev ci has not run in $BUILD_ROOT yet"
+    say "nothing to repeat: each step that has run here passed the last time"
+    return
+  fi
+  mkdir -p "$CI_UNFINISHED"
+  for name in "${chosen[@]}"; do
+    [ -n "$again" ] || printf '%s %s\n' $((1000 + SRANDOM)) "$base" >"$CI_UNFINISHED/$name"
+  done
+  for name in "${chosen[@]}"; do ci_run "$name"; done
+  say "the steps took $((SECONDS - started)) s"
+  hint "${summary[@]}"
+  [ ${#FAILED_STEPS[@]} -eq 0 ] || say "to repeat those that failed: ./dev ci --failed"
+  require_steps_passed
+  say "ci passed in $((SECONDS - started)) s"
 }
 
 dev_ci() {
-  local parts=(quick readme gate) full=() option part started=$SECONDS
-  for option in "$@"; do
-    case $option in
-      --quick) parts=(quick) ;;
-      --readme-first) parts=(readme quick gate) ;;
-      --full) full=(full) ;;
-      *) fail "./dev ci takes --quick, --readme-first and --full, not $option" ;;
-    esac
-  done
+  local part
   # shellcheck source=/dev/null
-  for part in test lint; do source "$ROOT/tools/dev/$part.sh"; done
-  export WALRUS_CMAKE_FLAGS=-DWALRUS_WERROR=ON
-  for part in "${parts[@]}" "${full[@]}"; do "ci_$part"; done
-  require_steps_passed
-  say "ci passed in $((SECONDS - started)) s"
+  for part in test lint libraft ci_steps; do source "$ROOT/tools/dev/$part.sh"; done
+  ci_run_all "$@"
 }
