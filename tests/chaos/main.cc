@@ -35,6 +35,9 @@ int judge(const RunOptions& options, const RunReport& report) {
   print_report(report);
   if (report.violations.empty()) {
     fmt::print("seed {}: nothing wrong\n", options.seed);
+    for (std::size_t id = 1; options.small_disks && id <= options.nodes; ++id) {
+      walrus::chaos::unmount(options.folder / "data" / fmt::format("node_{}", id));
+    }
     std::error_code ignored;
     std::filesystem::remove_all(options.folder, ignored);
     return 0;
