@@ -88,7 +88,7 @@ class ThreeNodes(NodeCase):
 
     def create(self, topic, *shape, records=1):
         self.assertEqual(self.client.create(topic, 1, *shape), 0)
-        self.assertEqual(self.client.produce(topic, batch([b"v" * 1000] * records)), (0, 0))
+        self.assertEqual(self.client.produce(topic, batch([b"v" * 1000] * records)), (0, 0), "".join(map(self.log, self.nodes)))
         leader = self.nodes[self.client.leader(topic) - 1]
         return leader, [node for node in self.nodes if node is not leader]
 
