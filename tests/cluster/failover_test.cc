@@ -194,6 +194,7 @@ TEST_F(Failover, IsNotPossibleWithTwoOfThreeGoneAndEveryPutHearsSo) {
     EXPECT_TRUE(reply.starts_with("ERR ")) << reply;
     if (!reply.starts_with("ERR outcome unknown")) refused.insert(record);
   }
+  cluster_.node(second).skip_restart_wait();
   cluster_.node(second).start();
   EXPECT_EQ(probe_until_served(left), "OK");
   put_all(left, "after-", 1);

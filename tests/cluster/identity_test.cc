@@ -63,6 +63,7 @@ TEST_F(Identity, TheFirstNodeThatFoundsAnotherClusterDoesNotEndTheOthers) {
   ASSERT_TRUE(eventually([&] { return second.errors().contains("has founded a cluster of its own"); }));
   second.stop();
   second.options().flags = {"--raft-advertise-host", "localhost"};  // so it tells the others where it is now
+  second.skip_restart_wait();
   second.start_and_wait();
   EXPECT_EQ(second.request("PUT logs x"), "OK");
 

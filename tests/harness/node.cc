@@ -116,8 +116,6 @@ Cluster::Cluster(std::size_t size, const std::map<std::string, std::string>& env
   for (std::size_t number = 1; number <= size; ++number) {
     nodes_.push_back(
         std::make_unique<Node>(NodeOptions{.id = number, .data_dir = folder_ / "data", .environment = environment}));
-    // Many tests leave a node down beside one that was restarted. tests/wire/restart_wait_test.py has the default.
-    if (size > 1) nodes_.back()->options().environment.try_emplace("WALRUS_RESTART_WAIT_S", "0");
     if (number > 1) nodes_.back()->options().join = nodes_.front()->raft_address();
   }
 }

@@ -40,6 +40,9 @@ class Node {
     wait_until_ready();
   }
 
+  /// For a test that restarts this node while another one stays down, and would otherwise wait 30 s for that one.
+  void skip_restart_wait() { options_.environment["WALRUS_RESTART_WAIT_S"] = "0"; }
+
   void kill_hard();  ///< SIGKILL, gone when this returns
   void stop() {      ///< SIGTERM; throws unless it ends with 0
     ask_to_stop();
