@@ -31,27 +31,28 @@ std::optional<std::string> read_variable(const char* name) {
   return value != nullptr && *value != '\0' ? std::optional<std::string>(value) : std::nullopt;
 }
 
-/// Whether both have addresses, and the profile lacks one of those in WALRUS_ADDR.
-bool may_be_two_clusters(const ConnectionConfig& variables, const ConnectionConfig& profile) {
-  if (!variables.addresses || !profile.addresses) return false;
-  const auto exported = client::parse_endpoints(*variables.addresses);
+/// Whether both have addresses, and the profile lacks one of the others.
+bool may_be_two_clusters(const ConnectionConfig& other, const ConnectionConfig& profile) {
+  if (!other.addresses || !profile.addresses) return false;
+  const auto named = client::parse_endpoints(*other.addresses);
   const auto listed = client::parse_endpoints(*profile.addresses);
-  return !exported || !listed || !std::ranges::all_of(*exported, [&](const client::Endpoint& node) {
+  return !named || !listed || !std::ranges::all_of(*named, [&](const client::Endpoint& node) {
     return std::ranges::any_of(*listed,
                                [&](const auto& each) { return each.host == node.host && each.port == node.port; });
   });
 }
 
-/// The variables that still apply beside --profile. Those of another cluster do not, so its token is never sent here.
+/// The variables that still apply beside --profile. Those of another cluster do not, so its login is never tried here.
 ConnectionConfig beside_typed_profile(const ConnectionConfig& variables, const ConnectionConfig& profile,
                                       const ConnectionConfig& flags) {
-  ConnectionConfig kept = may_be_two_clusters(variables, profile) ? ConnectionConfig() : variables;
+  if (may_be_two_clusters(variables, profile)) return {};
+  ConnectionConfig kept = variables;
   if (profile.addresses) kept.addresses.reset();
   if (profile.ca) kept.ca.reset();
   if (profile.user || profile.token_file) kept.user = kept.token_file = std::nullopt;
   const bool has_password = (profile.password || profile.password_file) && (!flags.user || flags.user == profile.user);
   const bool is_of_other_user = variables.user && !kept.user && !flags.user && variables.user != profile.user;
-  kept.password = has_password || is_of_other_user ? std::nullopt : variables.password;
+  if (has_password || is_of_other_user) kept.password.reset();
   return kept;
 }
 
@@ -64,20 +65,25 @@ client::Result<ConnectionConfig> combine_sources(ConnectionConfig flags, const s
   if (!profile) return profile;
   ConnectionConfig variables;
   for (const auto& [variable, member] : kConnectionVariables) variables.*member = read_variable(variable);
-  if (!is_typed && !name.empty() && !flags.addresses && may_be_two_clusters(variables, *profile)) {
+  const bool variables_disagree = !is_typed && !name.empty() && may_be_two_clusters(variables, *profile);
+  if (variables_disagree && !flags.addresses) {
     return client::invalid_request(
         fmt::format("WALRUS_ADDR is {}, but the profile {} of WALRUS_PROFILE has {}: unset one of the variables, or "
                     "choose with --profile or --addr",
                     *variables.addresses, name, *profile->addresses));
   }
-  const ConnectionConfig kept = is_typed ? beside_typed_profile(variables, *profile, flags) : variables;
+  if (is_typed && !profile->addresses && !flags.addresses && variables.addresses) {
+    print_error(fmt::format("the profile {} has no addr, so WALRUS_ADDR applies: {}", name, *variables.addresses));
+  }
+  const bool is_chosen = is_typed || (variables_disagree && !may_be_two_clusters(flags, *profile));
+  const ConnectionConfig kept = is_chosen ? beside_typed_profile(variables, *profile, flags) : variables;
   std::vector<const char*> overridden;
   for (const auto& [variable, member] : kConnectionVariables) {
     if (flags.*member) continue;
     flags.*member = kept.*member;
     if (variables.*member != kept.*member && variables.*member != (*profile).*member) overridden.push_back(variable);
   }
-  if (!overridden.empty()) print_error(fmt::format("--profile {} overrides {}", name, fmt::join(overridden, ", ")));
+  if (!overridden.empty()) print_error(fmt::format("the profile {} overrides {}", name, fmt::join(overridden, ", ")));
   complete(flags, *profile);
   return flags;
 }

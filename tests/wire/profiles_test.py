@@ -27,15 +27,16 @@ class ProfilesTest(NodeCase):
         self.profile("default", addr=staging)
         self.profile("login", mechanism="SCRAM-SHA-512")
         for flags, variables, expected in (
-                ("--profile staging", {}, "(?s)of-staging.*--profile staging overrides WALRUS_ADDR"),
+                ("--profile staging", {}, "(?s)of-staging.*profile staging overrides WALRUS_ADDR"),
                 ("--profile staging", {"TOKEN_FILE": "/missing", "TLS_CA": "/missing", "USER": "ann", "PASSWORD": "x"}, "of-staging"),
                 ("--profile staging", {"PROFILE": "login"}, "of-staging"),
                 (f"--profile staging --addr {production}", {}, "of-production"),
-                ("--profile login", {}, "of-production"),
+                ("--profile login", {}, "(?s)of-production.*has no addr, so WALRUS_ADDR applies"),
                 ("--profile ''", {}, "must not be empty"),
                 ("", {}, "of-production"),
                 ("", {"PROFILE": "staging"}, "^walrus-cli: WALRUS_ADDR is .* unset one"),
                 ("", {"PROFILE": "staging", "ADDR": f"tcp://{staging}"}, "of-staging"),
+                (f"--addr {staging}", {"PROFILE": "staging", "TOKEN_FILE": "/missing"}, "of-staging"),
                 (f"--addr {production}", {"PROFILE": "staging"}, "of-production")):
             with self.subTest(flags=flags, **variables):
                 self.assertRegex(self.shell(f"walrus-cli {flags} topic list", **{"ADDR": production} | variables), expected)
@@ -47,7 +48,8 @@ class ProfilesTest(NodeCase):
         address = f"127.0.0.1:{self.start_secured().port}"
         for settings, variables, expected in (
                 ({}, {"USER": "root", "PASSWORD": ROOT_PASSWORD}, "root +yes"),
-                ({"user": "root"}, {"PASSWORD": ROOT_PASSWORD, "ADDR": "127.0.0.1:1"}, "root +yes"),
+                ({"user": "root"}, {"PASSWORD": ROOT_PASSWORD, "ADDR": address}, "root +yes"),
+                ({"user": "root"}, {"PASSWORD": ROOT_PASSWORD, "ADDR": "127.0.0.1:1"}, "Password of root"),
                 ({"user": "root"}, {"USER": "ann", "PASSWORD": ROOT_PASSWORD}, "Password of root"),
                 ({"user": "root", "password": ROOT_PASSWORD}, {"USER": "ann", "PASSWORD": "hers", "TOKEN_FILE": "/missing"}, "root +yes")):
             with self.subTest(**settings, **variables):
