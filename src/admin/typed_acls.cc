@@ -38,8 +38,9 @@ io::Flow<Status> revoke_matching(Call call, std::string user, std::function<bool
   const std::string meant = user_meant_by(*view, user);
   std::vector<metadata::Acl> acls = acls_of(*view);
   std::erase_if(acls, [&](const metadata::Acl& acl) { return (acl.user != user && acl.user != meant) || !named(acl); });
-  if (acls.empty())
+  if (acls.empty()) {
     co_return call.audited(Status(fail(ErrorCode::kNotFound, fmt::format("user {} {}", meant, if_none))));
+  }
   co_return (co_await change_some_acls(std::move(call), AclChange::kRevoke, std::move(acls))).rest;
 }
 

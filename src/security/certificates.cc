@@ -146,12 +146,12 @@ Result<Certificates> read_certificates(const std::string& path) {
 std::string common_name(const X509* certificate) {
   const X509_NAME* const subject = X509_get_subject_name(certificate);
   std::vector<std::string> names;
-  std::optional<bool> begins_with_owner;  // known once the organization, the domain or the country is found
+  std::optional<bool> begins_with_owner;  // known once an organization, a unit, a domain or a place is found
   for (int i = 0; i < X509_NAME_entry_count(subject); ++i) {
     const X509_NAME_ENTRY* const entry = X509_NAME_get_entry(subject, i);
     const int kind = OBJ_obj2nid(X509_NAME_ENTRY_get_object(entry));
     if (kind == NID_commonName) names.push_back(text_of(X509_NAME_ENTRY_get_data(entry)));
-    const bool is_root = kind == NID_organizationName || kind == NID_domainComponent || kind == NID_countryName;
+    const bool is_root = kind != NID_commonName && kind != NID_userId && keyword_of(kind) != nullptr;
     if (is_root && !begins_with_owner) begins_with_owner = !names.empty();
   }
   if (names.empty()) return {};

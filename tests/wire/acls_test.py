@@ -79,11 +79,24 @@ class Rights(SecuredCase):
         self.secure()
         self.grant("Users", WRITE)
         for user, subject in (("ann", "/DC=com/DC=example/CN=Users/CN=ann"), ("bob", "/CN=bob/CN=Users/DC=example/DC=com"),
-                              ("cy", "/CN=Users/CN=cy/emailAddress=cy@example.com"), ("di", "/C=DE/CN=Users/CN=di/O=Shop")):
+                              ("cy", "/CN=Users/CN=cy/emailAddress=cy@example.com"), ("di", "/C=DE/CN=Users/CN=di/O=Shop"),
+                              ("ed", "/CN=ed/CN=Users/OU=Sales")):
             app = self.with_subject(subject)
             self.assertEqual(app.produce("logs", batch([b"x"]))[0], TOPIC_AUTHORIZATION_FAILED, subject)
             self.grant(user, WRITE)
             self.assertEqual(app.produce("logs", batch([b"x"]))[0], 0, subject)
+
+    def test_a_denial_for_a_subject_applies_as_openssl_prints_it(self):
+        self.secure()
+        self.grant("*", WRITE)
+        for style in "RFC2253", "oneline", "oneline,-esc_msb", None:
+            subject = f"/O=Müller, Inc./OU={style}/CN=Users+CN=ann/emailAddress=a@b"
+            app = self.with_subject(subject)
+            self.assertEqual(app.produce("logs", batch([b"x"]))[0], 0)
+            if style:
+                subject = self.openssl("x509", "-in", self.folder / "app.crt", "-noout", "-subject", "-nameopt", style).decode().strip()
+            self.grant(subject, WRITE, DENY)
+            self.assertEqual(app.produce("logs", batch([b"x"]))[0], TOPIC_AUTHORIZATION_FAILED, subject)
 
     def test_a_denial_for_any_common_name_applies(self):
         self.secure()

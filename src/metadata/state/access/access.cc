@@ -46,9 +46,12 @@ bool applies_to_groups(const Acl& acl, const Access::Client& client) {
          });
 }
 
-/// Only one common name of a certificate is its user, but a DENY for any of them applies.
+/// Only one common name of a certificate is its user, but a DENY for any of them applies, as does one for the
+/// subject in another spelling.
 bool applies_to_subject(const Acl& acl, std::string_view subject) {
-  return !subject.empty() && (same_subject(acl.user, subject) || (acl.deny && has_common_name(subject, acl.user)));
+  if (subject.empty()) return false;
+  return same_subject(acl.user, subject) ||
+         (acl.deny && (has_common_name(subject, acl.user) || same_attributes(acl.user, subject)));
 }
 
 bool applies_to(const Acl& acl, const Access::Client& client) {
