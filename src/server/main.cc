@@ -94,12 +94,16 @@ int main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   auto parsed = server::read_config(arguments, server::process_environment());
-  if (!parsed) return refuse(ExitCode::kUsage, parsed.error().detail);
+  if (!parsed) {
+    server::mark_refused_restore(arguments, server::process_environment());
+    return refuse(ExitCode::kUsage, parsed.error().detail);
+  }
   if (const auto* information = std::get_if<server::Information>(&*parsed)) {
     std::fputs(information->text.c_str(), stdout);
     return 0;
   }
   auto& config = std::get<server::Config>(*parsed);
+  if (config.restore) server::mark_restore(config);
   if (const Status spelt = server::check_misspelt_protection(variable_names()); !spelt) {
     return refuse(ExitCode::kUsage, spelt.error().detail);
   }

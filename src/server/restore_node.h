@@ -4,11 +4,18 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "server/config.h"
 
 namespace walrus::server {
+
+/// Leaves the mark of an unfinished restore, before anything else can fail. restore_node() reports a directory that
+/// cannot be written.
+void mark_restore(const Config& config);
+/// The same for arguments that read_config() has refused, if they ask for a restore and the directory is known.
+void mark_refused_restore(const std::vector<std::string>& arguments, const Environment& environment);
 
 Status restore_node(const Config& config);
 

@@ -129,6 +129,15 @@ class ForkTest(DirectoryCase):
         self.assertIn("an earlier restore did not finish", self.log(node))
         self.assertEqual(Client([node]).values("t"), [0])
 
+    def test_a_restore_with_wrong_settings_counts_as_failed(self):
+        missing = self.folder / "missing"
+        for flags in ("--at", "yesterday"), ("--bucket", missing), ("--typo",), ("--config", missing), ("--log-file", self.folder):
+            self.refusal("--restore-from", self.bucket, *flags)
+            self.assertIn("an earlier restore did not finish", self.refusal(), flags)
+            (self.folder / "restoring_1").rmdir()
+        self.refusal("--restore-from", self.bucket, "--at", "yesterday", "--check-config")
+        self.start()
+
     def test_a_request_for_a_checkpoint_is_authorized_and_audited_and_names_why_it_fails(self):
         node = self.start_secured()
         self.assertIn("no --bucket", self.try_cli(node, "bucket", "checkpoint").stderr)
