@@ -56,7 +56,7 @@ Result<CommandLine> parse_arguments(std::vector<std::string> arguments) {
   CommandLine line;
   CLI::App app(
       "walrusd: one node of a durable, replicated message log\n"
-      "Each flag is also a line of the file (without the dashes in front), and an environment variable\n"
+      "Each flag that names a [VARIABLE] is also a line of the file (without the dashes in front), and that variable\n"
       "(WALRUS_CLIENT_PORT for --client-port). Precedence: flag, then environment, then file.");
   app.name("walrusd");
   app.set_version_flag("--version", "walrusd " + software_version());
@@ -177,12 +177,6 @@ Result<GivenSettings> read_file(const std::string& path, std::vector<std::string
     given[setting->name] = {std::move(line.values), source, line.former.size() == 1 ? line.former.front() : ""};
   }
   return given;
-}
-
-Result<GivenSettings> read_named_file(const CommandLine& line, const Environment& environment,
-                                      std::vector<std::string>& warnings) {
-  const std::string path = line.config_file.value_or(unquoted(environment(kConfigVariable).value_or("")));
-  return line.config_file || !path.empty() ? read_file(path, warnings) : GivenSettings();
 }
 
 /// The defaults of --dev. Port 8080 is often taken by the application under test.
@@ -316,11 +310,18 @@ Result<std::variant<Config, Information>> read_config(const std::vector<std::str
                                                       const Environment& environment) {
   WALRUS_ASSIGN(CommandLine line, parse_arguments(arguments));
   if (line.information) return std::move(*line.information);
+  if (!line.config_file) {
+    line.config_file = environment(kConfigVariable).transform(unquoted);
+    if (line.config_file == "") line.config_file.reset();
+  }
   Config config;
   config.force_new_cluster = line.force_new_cluster;
   config.check_only = line.check_only;
   config.admin_user = environment(kAdminUserVariable).value_or("");
-  WALRUS_ASSIGN(const GivenSettings file, read_named_file(line, environment, config.warnings));
+  GivenSettings file;
+  if (line.config_file) {
+    WALRUS_ASSIGN(file, read_file(*line.config_file, config.warnings));
+  }
   WALRUS_ASSIGN(const GivenSettings variables, read_environment(environment, file, line.flags));
   const auto is_given = [&](const char* name) {
     return line.flags.contains(name) || variables.contains(name) || file.contains(name);
@@ -357,21 +358,6 @@ Result<std::variant<Config, Information>> read_config(const std::vector<std::str
   WALRUS_TRY(check_security(config, environment));
   if (line.restore_from) WALRUS_TRY(read_restore_flags(line, config));
   WALRUS_TRY(object_store::open_backend(config.bucket));  // only checks the settings
-  return config;
-}
-
-Result<Config> read_node_location(const std::vector<std::string>& arguments, const Environment& environment) {
-  WALRUS_ASSIGN(const CommandLine line, parse_arguments(arguments));
-  Config config;
-  GivenSettings given = line.flags;  // merge() keeps the earlier source
-  const Result<GivenSettings> file = read_named_file(line, environment, config.warnings);
-  given.merge(read_environment(environment, file.value_or(GivenSettings()), line.flags).value_or(GivenSettings()));
-  if (!file && !given.contains("data-dir")) return fail(file.error());
-  given.merge(file.value_or(GivenSettings()));
-  config.temporary_data = line.dev && !given.contains("data-dir");
-  for (const char* name : {"node-id", "data-dir"}) {
-    if (given.contains(name)) WALRUS_TRY(assign_all(config, *find_setting(name), given.at(name)));
-  }
   return config;
 }
 

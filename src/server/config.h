@@ -165,9 +165,6 @@ Environment process_environment();
 Result<std::variant<Config, Information>> read_config(const std::vector<std::string>& arguments,
                                                       const Environment& environment);
 
-/// As read_config(), but only `data_dir` and `node_id`: the values of other settings may be wrong.
-Result<Config> read_node_location(const std::vector<std::string>& arguments, const Environment& environment);
-
 /// For --check-config: a line for each setting, with its value and its source.
 std::string describe_origins(const Config& config);
 

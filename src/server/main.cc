@@ -18,6 +18,7 @@
 #include "server/config.h"
 #include "server/early_signal.h"
 #include "server/force_new_cluster.h"
+#include "server/intended_restore.h"
 #include "server/listen_host.h"
 #include "server/restore_node.h"
 #include "server/server.h"
@@ -69,6 +70,14 @@ void explain_refused_threads() {
   });
 }
 
+void note_wanted_restore(walrus::server::Config& config) {
+  const bool has_variable = !walrus::server::process_environment()("WALRUS_RESTORE_FROM").value_or("").empty();
+  if (has_variable && !config.restore) {
+    config.warnings.emplace_back("WALRUS_RESTORE_FROM restores nothing: unset it, and give the flag --restore-from");
+  }
+  if (config.restore || has_variable) walrus::server::mark_restore(config);
+}
+
 std::vector<std::string> variable_names() {
   std::vector<std::string> names;
   for (char** variable = environ; *variable != nullptr; ++variable) {
@@ -95,7 +104,9 @@ int main(int argc, char** argv) {
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   auto parsed = server::read_config(arguments, server::process_environment());
   if (!parsed) {
-    server::mark_refused_restore(arguments, server::process_environment());
+    if (const auto node = server::intended_restore(arguments, server::process_environment())) {
+      server::mark_restore(*node);
+    }
     return refuse(ExitCode::kUsage, parsed.error().detail);
   }
   if (const auto* information = std::get_if<server::Information>(&*parsed)) {
@@ -103,7 +114,7 @@ int main(int argc, char** argv) {
     return 0;
   }
   auto& config = std::get<server::Config>(*parsed);
-  if (config.restore) server::mark_restore(config);
+  note_wanted_restore(config);
   if (const Status spelt = server::check_misspelt_protection(variable_names()); !spelt) {
     return refuse(ExitCode::kUsage, spelt.error().detail);
   }

@@ -74,21 +74,6 @@ void mark_restore(const Config& config) {
   (void)disk.make_durable_directories(unfinished_directory(config));
 }
 
-void mark_refused_restore(const std::vector<std::string>& arguments, const Environment& environment) {
-  std::vector<std::string> location;
-  bool restores = false;
-  for (std::size_t i = 0; i < arguments.size(); ++i) {
-    const std::string flag = arguments[i].substr(0, arguments[i].find('='));
-    if (flag == "--check-config" || flag == "--join") return;  // neither is meant to restore this node
-    restores = restores || flag.starts_with("--restore");
-    const bool has_value = flag == "--data-dir" || flag == "--node-id" || flag == "--config";
-    if (has_value || flag == "--dev") location.push_back(arguments[i]);
-    if (has_value && flag == arguments[i] && i + 1 < arguments.size()) location.push_back(arguments[++i]);
-  }
-  if (!restores) return;
-  if (const Result<Config> config = read_node_location(location, environment)) mark_restore(*config);
-}
-
 Status restore_node(const Config& config) {
   io::PosixDisk disk({.use_io_uring = false});
   const std::string directory = config.node_directory();

@@ -4,7 +4,6 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "base/result.h"
 #include "server/config.h"
@@ -14,8 +13,6 @@ namespace walrus::server {
 /// Leaves the mark of an unfinished restore, before anything else can fail. restore_node() reports a directory that
 /// cannot be written.
 void mark_restore(const Config& config);
-/// The same for arguments that read_config() has refused, if they ask for a restore and the directory is known.
-void mark_refused_restore(const std::vector<std::string>& arguments, const Environment& environment);
 
 Status restore_node(const Config& config);
 

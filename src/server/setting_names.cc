@@ -76,6 +76,7 @@ const Setting* find_setting(std::string_view written) {
 }
 
 std::string suggest_setting(std::string_view written) {
+  if (as_variable(written) == "RESTORE_FROM") return "; a restore takes the flag --restore-from";
   const auto meant = nearest_name(as_variable(written), known_names());
   return meant ? fmt::format("; did you mean {}?", meant->setting) : "";
 }

@@ -1,8 +1,10 @@
 """Rollbacks of disks, histories that have parted, and checkpoints on request, with real nodes."""
 
 import shutil
+import subprocess
 
 from bucket_case import GOLDEN, OFTEN, SHORT, DirectoryCase, put
+from node_case import WALRUSD
 from nodes import Client
 
 
@@ -133,6 +135,12 @@ class ForkTest(DirectoryCase):
         missing = self.folder / "missing"
         for flags in ("--at", "yesterday"), ("--bucket", missing), ("--typo",), ("--config", missing), ("--log-file", self.folder):
             self.refusal("--restore-from", self.bucket, *flags)
+            self.assertIn("an earlier restore did not finish", self.refusal(), flags)
+            (self.folder / "restoring_1").rmdir()
+        (file := self.folder / "walrusd.toml").write_text(f'data-dir = "{self.folder}"\nrestore-from = "{self.bucket}"\n')
+        for flags, variables in ((["--config", file], {}), (["--resotre-from", self.bucket], {"WALRUS_DATA_DIR": self.folder}),
+                                 (["--data-dir", self.folder], {"WALRUS_RESTORE_FROM": self.bucket})):
+            subprocess.run([WALRUSD, "--client-port", "0", "--raft-port", "0", *flags], env=variables, capture_output=True, timeout=60)
             self.assertIn("an earlier restore did not finish", self.refusal(), flags)
             (self.folder / "restoring_1").rmdir()
         self.refusal("--restore-from", self.bucket, "--at", "yesterday", "--check-config")
