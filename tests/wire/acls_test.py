@@ -89,7 +89,7 @@ class Rights(SecuredCase):
     def test_a_denial_for_a_subject_applies_as_openssl_prints_it(self):
         self.secure()
         self.grant("*", WRITE)
-        for style in "RFC2253", "oneline", "oneline,-esc_msb", None:
+        for style in "RFC2253", "oneline", "oneline,-esc_msb", "compat", None:
             subject = f"/O=Müller, Inc./OU={style}/CN=Users+CN=ann/emailAddress=a@b"
             app = self.with_subject(subject)
             self.assertEqual(app.produce("logs", batch([b"x"]))[0], 0)

@@ -45,6 +45,7 @@ std::string take_subject_part(std::string_view& text, std::string_view separator
     if (c == '"') {
       quoted = !quoted;
     } else if (c == '\\' && !text.empty()) {
+      if (text.starts_with('x') && leading_hex_byte(text.substr(1))) text.remove_prefix(1);
       const std::optional<char> byte = leading_hex_byte(text);
       part += byte.value_or(text.front());
       text.remove_prefix(byte ? 2 : 1);
