@@ -134,8 +134,9 @@ io::Flow<> OffsetSearches::search(const QueueContext& context, const OffsetQuery
   ++in_flight_;
   found = co_await ask_leader<Found>(context, query.partition, Retry::kReadOfRecords, kSearchTimeout, ask);
   --in_flight_;
-  if (!found && may_retry(Retry::kByClient, found.error().code))
+  if (!found && may_retry(Retry::kByClient, found.error().code)) {
     found = fail(ErrorCode::kNotLeader, found.error().message());
+  }
 }
 
 }  // namespace walrus::broker

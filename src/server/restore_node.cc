@@ -28,7 +28,7 @@ std::string unfinished_directory(const Config& config) {
 /// A restore under another node id concerns a node that would create a cluster alone: it may have lacked --node-id.
 std::optional<std::string> find_unfinished_restore(io::Disk& disk, const Config& config) {
   for (const std::string& name : disk.list(config.data_dir).value_or(std::vector<std::string>())) {
-    const std::string path = fmt::format("{}/{}", config.data_dir, name);
+    std::string path = fmt::format("{}/{}", config.data_dir, name);
     if (path == unfinished_directory(config) || (config.join.empty() && name.starts_with(kUnfinishedPrefix))) {
       return path;
     }

@@ -251,12 +251,13 @@ void start_flow(broker::Broker& broker, const protocol::Request& request, const 
   auto serve = [&broker, call = std::move(call)](const protocol::Request& own) { return flow_of(broker, call, own); };
   // A REVOKE of named ACLs that finds none gets EMPTY, not ERR: released clients repeat it, and stop at an error.
   const bool may_be_empty = request.verb == Verb::kRevoke && !request.payload.empty();
-  broker.flows().start(with_own_request(request, std::move(serve)),
-                       [to, may_be_empty](const Result<std::string>& text) {
-                         if (may_be_empty && !text && text.error().code == ErrorCode::kNotFound)
-                           return to.send({.kind = Reply::Kind::kEmpty});
-                         to(text);
-                       });
+  const auto reply = [to, may_be_empty](const Result<std::string>& text) {
+    if (may_be_empty && !text && text.error().code == ErrorCode::kNotFound) {
+      return to.send({.kind = Reply::Kind::kEmpty});
+    }
+    to(text);
+  };
+  broker.flows().start(with_own_request(request, std::move(serve)), reply);
 }
 
 /// Executes all verbs but GET and the writes, whose results go to the sink without a callback.
