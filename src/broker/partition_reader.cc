@@ -39,7 +39,9 @@ void append_part(Result<PartitionReader::Part> more, Result<PartitionReader::Par
 }
 
 io::Flow<Result<PartitionReader::Found>> find_offset(PartitionReader& reader, OffsetQuery query) {
-  co_return (co_await reader.find_offsets(std::vector(1, std::move(query)))).front();
+  std::vector<OffsetQuery> one;
+  one.push_back(std::move(query));
+  co_return (co_await reader.find_offsets(std::move(one))).front();
 }
 
 }  // namespace
@@ -206,6 +208,7 @@ void PartitionReader::stop_waiting() {
 io::Flow<PartitionReader::FoundList> PartitionReader::find_offsets(std::vector<OffsetQuery> queries,
                                                                    SearchClient client) {
   std::vector<std::vector<OffsetQuery>> of_shard(directory_.shards.size());
+  for (auto& part : of_shard) part.reserve(queries.size() / of_shard.size());
   std::vector<std::pair<std::uint32_t, std::size_t>> places;  // of each query: its shard, and its index there
   places.reserve(queries.size());
   for (OffsetQuery& query : queries) {

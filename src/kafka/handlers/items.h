@@ -69,12 +69,19 @@ io::Flow<bool> for_each_change(const Context& context, const Caller& caller, std
   co_return false;
 }
 
+std::size_t count_partitions(const auto& request) {
+  std::size_t count = 0;
+  for (const auto& topic : request.topics) count += topic.partitions.size();
+  return count;
+}
+
 /// As for_each_item() or for_each_change(), with `item(topic name, partition request, partition response)` for each
 /// partition. REQUIRES: the response was made by outline_response().
 template <OnDisconnect kOnDisconnect = OnDisconnect::kStop, class Request, class Response>
 io::Flow<bool> for_each_partition(const Context& context, const Caller& caller, const Request& request,
                                   Response& response, Concurrency concurrency, auto item) {
   std::vector<std::pair<std::size_t, std::size_t>> indexes;  // topic, and partition in it
+  indexes.reserve(count_partitions(request));
   for (std::size_t topic = 0; topic < request.topics.size(); ++topic) {
     for (std::size_t i = 0; i < request.topics[topic].partitions.size(); ++i) indexes.emplace_back(topic, i);
   }

@@ -131,6 +131,8 @@ io::Flow<> handle_list_offsets(const Context& context, const Caller& caller, con
                                Responder responder) {
   auto response = outline_response<ListOffsetsResponse>(request);
   PendingSearches pending;
+  pending.queries.reserve(count_partitions(request));
+  pending.responses.reserve(pending.queries.capacity());
   const auto add = std::bind_front(answer_or_add_search, std::cref(context), std::cref(caller), responder.version(),
                                    isolation_from(request.isolation), std::ref(pending));
   if (!co_await for_each_partition(context, caller, request, response, Concurrency::kLookups, add)) co_return;
