@@ -150,3 +150,22 @@ class IncludesOfAChange(InFolder):
     def test_an_include_that_a_header_drops_is_missed_by_an_unchanged_source(self):
         self.write("inner.h", "")
         self.assertIn("user.cc:2:1: error", self.check())
+
+
+class UnaffectedTests(InFolder):
+    def test_a_program_is_affected_by_its_sources_its_libraries_their_headers_and_the_flags(self):
+        for folder in "build", "lib", "cmake":
+            (self.folder / folder).mkdir()
+        self.write("lib/a.h", "")
+        sources = [self.write("lib/a.cc", '#include "a.h"\n'), self.write("one.cc", ""), self.write("two.cc", "")]
+        self.write("build/compile_commands.json", json.dumps([{"file": str(each), "command": "clang++ -c"} for each in sources]))
+        self.write("build/build.ninja", "rule r\n  command = true\nbuild lib.a: r {}\nbuild one: r {} | lib.a\nbuild two: r {}\n"
+                   .format(*sources))
+        self.write("build/tests.tsv", "one\t*\ntwo\t*\nwalrusd\twire.acls_test\n")
+        self.git("init")
+        self.commit(".gitignore", "build\n")
+        for changed, unaffected in (("README.md", "one two"), ("two.cc", "one"), ("lib/a.h", "two"), ("lib/CMakeLists.txt", "two"),
+                                    ("CMakeLists.txt", ""), ("cmake/flags.cmake", "")):
+            self.commit(changed, "changed\n")
+            done = run(ROOT / "tools/dev/unaffected_tests.py", "build", "HEAD~", cwd=self.folder)
+            self.assertEqual((done.stderr, done.stdout.split()), ("", unaffected.split()), changed)

@@ -51,7 +51,9 @@ build_configured() {
   local preset=$1 dir started=$SECONDS
   shift
   dir=$(build_dir "$preset")
-  say "building ${*:-everything} in $dir, $JOBS jobs"
+  local what=${*:-everything}
+  [ $# -le 6 ] || what="$# targets"
+  say "building $what in $dir, $JOBS jobs"
   ninja_with_progress -C "$dir" -j "$JOBS" "$@" ||
     fail "the build of $preset failed" "the compiler's messages are above; compile commands: $dir/compile_commands.json"
   say "built $preset: $((SECONDS - started)) s"

@@ -75,7 +75,9 @@ ci_step_libraft() {
   ensure_deps test
   build dev raft_test
   use_libraft_with_assertions
-  "$(program dev raft_test)" --gtest_brief=1
+  "$(program dev raft_test)" >"$BUILD_ROOT/libraft.log" 2>&1 ||
+    fail "the tests of Raft fail with libraft's assertions" "$(tail -n 20 "$BUILD_ROOT/libraft.log")" "the whole log: $BUILD_ROOT/libraft.log"
+  tail -n 1 "$BUILD_ROOT/libraft.log"
 }
 
 ci_simulate() { "$ROOT/dev" sim --raft-assertions "$@"; }
@@ -113,24 +115,46 @@ ci_sanitized() {
   return $status
 }
 
-# ci_sanitized_tests <preset> <target> [ctest arguments…]. Only the build without sanitizers runs
+# ci_sanitized_tests <preset> <targets> <programs to leave out> [ctest arguments…]. Only the build without sanitizers runs
 #   - tests labelled `slow`, which wait for clocks and repeat loops;
 #   - the second run of process tests, with one shard;
 #   - targets that CMakeLists.txt leaves out here: benchmarks, chaos, examples;
 #   - tests that take minutes with sanitizers and cover little more than others: two long stories and all but the first seed of a
 #     simulated cluster, a second kind of power cut, repairs, identities and frozen leaders of real nodes.
 ci_sanitized_tests() {
-  local preset=$1 target=$2
-  shift 2
+  local preset=$1 targets=$2 program excluded='^shards1\.|^shards2\.(Repair|Identity|Failover\.OfAFrozen)'
+  for program in $3; do excluded+="|^$program\\."; done
+  shift 3
   ensure_deps test sanitizers
-  build "$preset" "$target"
+  # shellcheck disable=SC2086  # targets are words
+  build "$preset" $targets
   export GTEST_FILTER='-Seeds/*:ClusterSim.*:*Seed2:*Seed3:*/F16Seed*:*/F23Seed*:PowerCutTest.APowerCutWhile*'
-  ci_sanitized "$preset" run_ctest "$preset" --label-exclude slow \
-    --exclude-regex '^shards1\.|^shards2\.(Repair|Identity|Failover\.OfAFrozen)' "$@"
+  ci_sanitized "$preset" run_ctest "$preset" --label-exclude slow --exclude-regex "$excluded" "$@"
 }
 
-ci_step_asan() { ci_sanitized_tests asan all_tests; }
-ci_step_tsan() { ci_sanitized_tests tsan tests_threads --label-regex threads; }
+# Writes two lists into ASan's build directory: the unit test programs that the change cannot affect, and the targets of all other tests.
+ci_plan_asan() {
+  local dir
+  dir=$(build_dir asan)
+  ensure_deps test sanitizers
+  build asan build.ninja
+  : >"$dir/unaffected"
+  if [ -n "$CI_BASE" ]; then
+    generate_headers
+    "$ROOT/tools/dev/unaffected_tests.py" "$(build_dir lint)" "$CI_BASE" >"$dir/unaffected"
+  fi
+  cut -f 1 "$dir/tests.tsv" | xargs -n 1 | sort -u | grep -vxFf "$dir/unaffected" >"$dir/targets"
+}
+
+ci_step_asan() {
+  local unaffected
+  ci_plan_asan
+  unaffected=$(xargs <"$(build_dir asan)/unaffected")
+  [ -z "$unaffected" ] || say "left out, since they are built from the same files as in ${CI_BASE:0:8}: $unaffected"
+  ci_sanitized_tests asan "$(<"$(build_dir asan)/targets")" "$unaffected"
+}
+
+ci_step_tsan() { ci_sanitized_tests tsan tests_threads '' --label-regex threads; }
 
 # Only the nodes have TSan: it cannot follow the threads of librdkafka, which the clients use.
 ci_step_tsan_cluster() {
@@ -159,8 +183,9 @@ ci_manage_background() {
   elif [ "$1" = budget ] && [ -n "$CI_BUDGET_JOB" ]; then
     CI_BUDGET_STATUS=0
     wait "$CI_BUDGET_JOB" || CI_BUDGET_STATUS=$?
-  elif [ "$1" = test ] && ci_is_chosen asan && (ensure_deps test sanitizers && configure asan); then
-    chrt --idle 0 ninja -C "$(build_dir asan)" -j "$JOBS" all_tests >/dev/null 2>&1 &
+  elif [ "$1" = test ] && ci_is_chosen asan && (ci_plan_asan); then
+    # shellcheck disable=SC2046  # targets are words
+    chrt --idle 0 ninja -C "$(build_dir asan)" -j "$JOBS" $(<"$(build_dir asan)/targets") >/dev/null 2>&1 &
     CI_ASAN_JOB=$!
     trap ci_stop_asan_build EXIT
   elif [ "$1" = asan ]; then
