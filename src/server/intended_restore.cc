@@ -40,6 +40,7 @@ Status add_typed_lines(const std::string& path, TypedValues& values) {
 
 bool looks_like_restore(const std::string& name) {
   constexpr std::size_t kMaxEdits = 4;  // as far as recover-from
+  if (name == "at" || name == "timeline" || name == "drill") return true;
   return find_setting(name) == nullptr &&
          (name.starts_with("restore") || edit_distance(name, "restore-from") <= kMaxEdits);
 }
@@ -54,12 +55,12 @@ std::optional<Config> intended_restore(const std::vector<std::string>& arguments
     if (const std::string value = environment(variable).value_or(""); !value.empty()) values.emplace(name, value);
   }
   const bool is_unreadable = values.contains("config") && !add_typed_lines(values.at("config"), values);
-  if (!values.contains("data-dir") && (is_unreadable || values.contains("dev"))) return std::nullopt;
   if (std::ranges::none_of(std::views::keys(values), looks_like_restore)) return std::nullopt;
   Config config;
   if (values.contains("node-id")) (void)find_setting("node-id")->assign(config, values.at("node-id"));
+  if (is_unreadable || values.contains("dev")) config.data_dir.clear();
   if (values.contains("data-dir")) config.data_dir = values.at("data-dir");
-  return config.data_dir.empty() ? std::nullopt : std::optional(config);
+  return config;
 }
 
 }  // namespace walrus::server

@@ -11,7 +11,7 @@
 
 namespace walrus::server {
 
-/// The result has only `data_dir` and `node_id`. Nothing if the data directory cannot be known.
+/// The result has only `node_id` and `data_dir`, which is empty if it cannot be known.
 std::optional<Config> intended_restore(const std::vector<std::string>& arguments, const Environment& environment);
 
 }  // namespace walrus::server

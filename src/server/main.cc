@@ -70,6 +70,14 @@ void explain_refused_threads() {
   });
 }
 
+int refuse_settings(const std::vector<std::string>& arguments, std::string reason) {
+  if (const auto node = walrus::server::intended_restore(arguments, walrus::server::process_environment())) {
+    if (!node->data_dir.empty()) walrus::server::mark_restore(*node);
+    reason += "\nwalrusd: this start has restored nothing: correct it, and start with --restore-from again";
+  }
+  return refuse(walrus::ExitCode::kUsage, reason);
+}
+
 void note_wanted_restore(walrus::server::Config& config) {
   const bool has_variable = !walrus::server::process_environment()("WALRUS_RESTORE_FROM").value_or("").empty();
   if (has_variable && !config.restore) {
@@ -103,12 +111,7 @@ int main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   auto parsed = server::read_config(arguments, server::process_environment());
-  if (!parsed) {
-    if (const auto node = server::intended_restore(arguments, server::process_environment())) {
-      server::mark_restore(*node);
-    }
-    return refuse(ExitCode::kUsage, parsed.error().detail);
-  }
+  if (!parsed) return refuse_settings(arguments, parsed.error().detail);
   if (const auto* information = std::get_if<server::Information>(&*parsed)) {
     std::fputs(information->text.c_str(), stdout);
     return 0;

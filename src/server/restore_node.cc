@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <optional>
 #include <string_view>
@@ -86,6 +87,13 @@ Status restore_node(const Config& config) {
   const std::string unfinished = unfinished_directory(config);
   if (!was_in_a_cluster(disk, config)) WALRUS_TRY(disk.make_durable_directories(unfinished));
   if (const auto names = disk.list(directory); names && !names->empty()) {
+    const auto is_no_data = [](const std::string& name) {
+      return name == "identity" || name == "lock" || name == "witness";
+    };
+    if (!was_in_a_cluster(disk, config) && std::ranges::all_of(*names, is_no_data)) {
+      return fail(ErrorCode::kRefused,
+                  directory + " is left from a start that failed, and has no data: remove it, and restore again");
+    }
     return fail(ErrorCode::kRefused, directory + " is not empty: a restore needs a new --data-dir");
   }
   if (!config.join.empty()) {

@@ -146,6 +146,12 @@ class ForkTest(DirectoryCase):
         self.refusal("--restore-from", self.bucket, "--at", "yesterday", "--check-config")
         self.start()
 
+    def test_a_restore_names_what_a_failed_start_has_left(self):
+        self.refusal("--tls-cert", self.folder / "missing")
+        self.assertIn("has restored nothing", self.refusal("--at", "latest"))
+        self.assertIn("an earlier restore did not finish", self.refusal())
+        self.assertIn("node_1 is left from a start that failed", self.refusal("--restore-from", self.bucket))
+
     def test_a_request_for_a_checkpoint_is_authorized_and_audited_and_names_why_it_fails(self):
         node = self.start_secured()
         self.assertIn("no --bucket", self.try_cli(node, "bucket", "checkpoint").stderr)
