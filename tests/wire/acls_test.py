@@ -90,7 +90,7 @@ class Rights(SecuredCase):
         self.secure()
         self.grant("*", WRITE)
         for style in "RFC2253", "oneline", "oneline,-esc_msb", "compat", None:
-            subject = f"/O=Müller, Inc./OU={style}/CN=Users+CN=ann/emailAddress=a@b"
+            subject = f'/O=Müller, "A" Inc./OU={style}/CN=Users+CN=ann/emailAddress=a@b' + (r"/L=A\+B\\al" if style else "")
             app = self.with_subject(subject)
             self.assertEqual(app.produce("logs", batch([b"x"]))[0], 0)
             if style:

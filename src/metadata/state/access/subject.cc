@@ -38,14 +38,16 @@ std::string text_of_der(std::string_view value) {
 std::string take_subject_part(std::string_view& text, std::string_view separators) {
   std::string part;
   std::size_t kept = 0;
+  const bool has_slashes = separators.contains('/');  // that spelling has no quotes, and few escapes
   for (bool quoted = false; !text.empty();) {
     const char c = text.front();
     text.remove_prefix(1);
     if (!quoted && separators.contains(c)) break;
-    if (c == '"') {
+    const bool is_hex = text.starts_with('x') && leading_hex_byte(text.substr(1));
+    if (c == '"' && !has_slashes) {
       quoted = !quoted;
-    } else if (c == '\\' && !text.empty()) {
-      if (text.starts_with('x') && leading_hex_byte(text.substr(1))) text.remove_prefix(1);
+    } else if (c == '\\' && !text.empty() && (!has_slashes || is_hex || separators.contains(text.front()))) {
+      if (is_hex) text.remove_prefix(1);
       const std::optional<char> byte = leading_hex_byte(text);
       part += byte.value_or(text.front());
       text.remove_prefix(byte ? 2 : 1);
