@@ -57,11 +57,11 @@ ci_step_tidy() {
 }
 
 ci_step_budget() {
-  if [ -z "$CI_BUDGET_STATUS" ]; then
+  if [ -z "$CI_BUDGET_JOB" ]; then
     "$ROOT/dev" bench budget
   else
-    cat "$BUILD_ROOT/budget.log" >&2
-    return "$CI_BUDGET_STATUS"
+    tail --pid "$CI_BUDGET_JOB" --follow --lines +1 "$BUILD_ROOT/budget.log" >&2
+    [ -f "$BUILD_ROOT/budget.passed" ]
   fi
 }
 
@@ -165,7 +165,7 @@ ci_step_tsan_cluster() {
     "$(program dev walrus-chaos)" --folder "$BUILD_ROOT" --nodes 3 --seconds 30 --no-mounts
 }
 
-CI_BUDGET_JOB='' CI_BUDGET_STATUS='' CI_ASAN_JOB=''
+CI_BUDGET_JOB='' CI_ASAN_JOB=''
 
 ci_stop_asan_build() {
   [ -n "$CI_ASAN_JOB" ] || return 0
@@ -178,11 +178,9 @@ ci_stop_asan_build() {
 # clang-tidy. ASan's build gets the time in which tests wait; its own step finishes it, and reports its errors.
 ci_manage_background() {
   if [ "$1" = tidy ] && ci_is_chosen programs && ci_is_chosen budget; then
-    "$ROOT/dev" bench budget >"$BUILD_ROOT/budget.log" 2>&1 &
+    rm -f "$BUILD_ROOT/budget.passed"
+    "$ROOT/dev" bench budget >"$BUILD_ROOT/budget.log" 2>&1 && touch "$BUILD_ROOT/budget.passed" &
     CI_BUDGET_JOB=$!
-  elif [ "$1" = budget ] && [ -n "$CI_BUDGET_JOB" ]; then
-    CI_BUDGET_STATUS=0
-    wait "$CI_BUDGET_JOB" || CI_BUDGET_STATUS=$?
   elif [ "$1" = test ] && ci_is_chosen asan && (ci_plan_asan); then
     # shellcheck disable=SC2046  # targets are words
     chrt --idle 0 ninja -C "$(build_dir asan)" -j "$JOBS" $(<"$(build_dir asan)/targets") >/dev/null 2>&1 &
