@@ -14,6 +14,7 @@
 #include "base/limits.h"
 #include "broker/partition_reader.h"
 #include "kafka/brokers.h"
+#include "kafka/handlers/items.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/handlers/read_fields.h"
 #include "kafka/partitions.h"
@@ -107,8 +108,7 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
     reads_.clear();
     readings_.clear();
     partition_count_ = 0;
-    std::size_t count = 0;
-    for (const FetchRequest::Topic& topic : request.topics) count += topic.partitions.size();
+    const std::size_t count = count_partitions(request);
     reads_.reserve(count);
     readings_.reserve(count);
     const metadata::ViewPtr view = context_.metadata.view();
