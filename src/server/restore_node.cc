@@ -85,12 +85,13 @@ Status restore_node(const Config& config) {
     return {};
   }
   const std::string unfinished = unfinished_directory(config);
-  if (!was_in_a_cluster(disk, config)) WALRUS_TRY(disk.make_durable_directories(unfinished));
+  const bool is_new = !was_in_a_cluster(disk, config);
+  if (is_new) WALRUS_TRY(disk.make_durable_directories(unfinished));
   if (const auto names = disk.list(directory); names && !names->empty()) {
     const auto is_no_data = [](const std::string& name) {
       return name == "identity" || name == "lock" || name == "witness";
     };
-    if (!was_in_a_cluster(disk, config) && std::ranges::all_of(*names, is_no_data)) {
+    if (is_new && std::ranges::all_of(*names, is_no_data)) {
       return fail(ErrorCode::kRefused,
                   directory + " is left from a start that failed, and has no data: remove it, and restore again");
     }
