@@ -1,12 +1,12 @@
 # shellcheck shell=bash
 # ./dev sim [args…]: whole clusters on virtual time (walrus-sim --help); without arguments 200 seeds, on all cores.
 # ./dev sim --all-cores N [args…]: N seeds from 1 or from --seed, on all cores.
-# ./dev sim --raft-assertions [any of these]: with a libraft that has its assertions (libraft.sh).
 # ./dev sim --probes N [args…]: the same; also fails if a probe of base/code_probe.h is never reached.
 # ./dev sim --crash-points [args…]: power cuts of the storage engine, one at every change of its disk (walrus-crash-points
 # --help). Without arguments also of the embedded store, which takes longer (WALRUS_POWER_CUT_RUNS=n: n programs).
 # ./dev sim --planted-bugs: with the bugs of base/planted_bug.h built in, one at a time; fails when one of them is not
 # found within 200 seeds.
+# ./dev sim --raft-assertions [any of these]: with a libraft that has its assertions (libraft.sh).
 
 # sim_on_all_cores <program> <seeds> [arguments…]: divides the seeds among the cores. Fails if one of them fails.
 # With $probes, each core writes the counts of its probes to a file in that folder.
