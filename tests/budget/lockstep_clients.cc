@@ -1,5 +1,9 @@
 #include "tests/budget/lockstep_clients.h"
 
+#include <linux/sockios.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <unistd.h>
@@ -12,7 +16,20 @@
 namespace walrus::budget {
 
 namespace {
+
 constexpr std::size_t kReceiveBytes = 1024 * 1024;
+
+/// Whether bytes that the server has written may not have reached the client. TCP paces them even on loopback.
+bool has_bytes_in_flight(const LoneNode::Sockets& sockets) {
+  int unacknowledged = 0;
+  const int result = ::ioctl(sockets.server, SIOCOUTQ, &unacknowledged);
+  WALRUS_ASSERT(result == 0, "the server has closed a connection");
+  if (unacknowledged == 0) return false;
+  const int on = 1;  // sends a delayed ACK now
+  ::setsockopt(sockets.client, IPPROTO_TCP, TCP_QUICKACK, &on, sizeof on);
+  return true;
+}
+
 }  // namespace
 
 LockstepClients::LockstepClients(LoneNode& node, Protocol protocol, std::size_t connections, std::size_t depth,
@@ -23,16 +40,16 @@ LockstepClients::LockstepClients(LoneNode& node, Protocol protocol, std::size_t 
       exchanges_(std::move(exchanges)),
       buffer_(kReceiveBytes, '\0') {
   for (Connection& connection : connections_) {
-    connection.socket = node.connect(protocol);
+    connection.sockets = node.connect(protocol);
     // A whole round fits into the buffer, so that sending never waits for the server, which is this thread.
     const int size = 4 * 1024 * 1024;
-    ::setsockopt(connection.socket, SOL_SOCKET, SO_SNDBUF, &size, sizeof size);
+    ::setsockopt(connection.sockets.client, SOL_SOCKET, SO_SNDBUF, &size, sizeof size);
     fill(connection);
   }
 }
 
 LockstepClients::~LockstepClients() {
-  for (const Connection& connection : connections_) ::close(connection.socket);
+  for (const Connection& connection : connections_) ::close(connection.sockets.client);
 }
 
 void LockstepClients::fill(Connection& connection) {
@@ -54,7 +71,8 @@ void LockstepClients::send() {
   for (Connection& connection : connections_) {
     if (exchanges_.size() > 1) fill(connection);
     connection.answered = 0;
-    const ssize_t sent = ::send(connection.socket, connection.request.data(), connection.request.size(), MSG_NOSIGNAL);
+    const ssize_t sent =
+        ::send(connection.sockets.client, connection.request.data(), connection.request.size(), MSG_NOSIGNAL);
     WALRUS_ASSERT(sent == static_cast<ssize_t>(connection.request.size()), "the socket takes a round");
   }
 }
@@ -62,10 +80,12 @@ void LockstepClients::send() {
 bool LockstepClients::receive() {
   bool complete = true;
   for (Connection& connection : connections_) {
-    // Reads all that has come: once the server has written everything, its next turn would wait forever.
+    // Once the server has written everything, its next turn would wait forever.
     while (connection.answered < depth_) {
-      const ssize_t size = ::recv(connection.socket, buffer_.data(), buffer_.size(), MSG_DONTWAIT);
+      const bool more_may_come = has_bytes_in_flight(connection.sockets);
+      const ssize_t size = ::recv(connection.sockets.client, buffer_.data(), buffer_.size(), MSG_DONTWAIT);
       WALRUS_ASSERT(size != 0, "the server has closed a connection");
+      if (size < 0 && more_may_come) continue;
       if (size < 0) break;
       connection.received.append(buffer_.data(), static_cast<std::size_t>(size));
       take_answers(connection);

@@ -31,7 +31,7 @@ class LockstepClients {
   /// For the next send(). REQUIRES: everything sent is answered.
   void set_exchanges(std::vector<Exchange> exchanges);
   void send();
-  /// Reads what there is; true when everything sent is answered.
+  /// Reads all that the server has written; true when everything sent is answered.
   bool receive();
 
   /// The requests or records answered so far: see Exchange::count.
@@ -39,7 +39,7 @@ class LockstepClients {
 
  private:
   struct Connection {
-    int socket = -1;
+    LoneNode::Sockets sockets;
     std::string request;
     std::vector<const Exchange*> expected;  // in order
     std::size_t answered = 0;

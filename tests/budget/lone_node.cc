@@ -172,15 +172,17 @@ LoneNode::LoneNode(std::size_t shards, std::size_t topics, std::uint32_t partiti
 
 LoneNode::~LoneNode() = default;
 
-int LoneNode::connect(Protocol protocol) {
+LoneNode::Sockets LoneNode::connect(Protocol protocol) {
   FrontEnds& front = *front_ends_;
   tcp::socket client(front.shard.loop.real.context());
   client.connect(front.acceptor.local_endpoint());
   client.set_option(tcp::no_delay(true));
   front.connections->open.fetch_add(1);
-  front.sessions.adopt(front.acceptor.accept(), protocol == Protocol::kText ? text::protocol_for(front.router)
-                                                                            : kafka::protocol_for(front.handler));
-  return client.release();
+  tcp::socket server = front.acceptor.accept();
+  const Sockets sockets{.client = client.release(), .server = server.native_handle()};
+  front.sessions.adopt(std::move(server), protocol == Protocol::kText ? text::protocol_for(front.router)
+                                                                      : kafka::protocol_for(front.handler));
+  return sockets;
 }
 
 std::vector<std::int32_t> LoneNode::partitions_led(const std::string& topic) {

@@ -30,8 +30,11 @@ class LoneNode {
   LoneNode(const LoneNode&) = delete;
   LoneNode& operator=(const LoneNode&) = delete;
 
-  /// A client's end of a new connection: a blocking socket, the caller's to close.
-  int connect(Protocol protocol);
+  struct Sockets {
+    int client = -1;  ///< blocking, and the caller's to close
+    int server = -1;
+  };
+  Sockets connect(Protocol protocol);
 
   /// Does all there is to do. A single shard first waits until there is something. With a real disk it runs one task
   /// only, so that the caller can wait for the disk before each (lockstep_disk.h).
