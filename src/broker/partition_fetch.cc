@@ -6,7 +6,6 @@
 #include <iterator>
 #include <utility>
 
-#include "base/limits.h"
 #include "broker/leader_errors.h"
 #include "broker/read_partition.h"
 #include "storage/record_batch.h"
@@ -68,6 +67,7 @@ PartitionFetch::Added PartitionFetch::add(Result<leader::TailRead>& read, const 
     if (range.marker >= from || (segment.sealed() && range.marker + 1 == segment.end)) max_bytes = 0;
   }
   const std::size_t bytes = total_size(read->batches);
+  const std::size_t largest_batch = std::ranges::max_element(read->batches, {}, &SharedBytes::size)->size();
   if (part->batches.empty()) {
     part->batches = std::move(read->batches);
   } else {
@@ -75,8 +75,8 @@ PartitionFetch::Added PartitionFetch::add(Result<leader::TailRead>& read, const 
   }
   max_bytes -= std::min(max_bytes, bytes);
   part->epochs.resize(part->batches.size(), current.leader_epoch(segment));
-  // One read stays within a segment, and within kSegmentReadBytes. The client may have asked for more.
-  const bool wants_more = std::min(bytes, max_bytes) >= limits::kSegmentReadBytes / 2;
+  // A read can end before its limit: at kSegmentReadBytes, at the end of the cached chunks, or at a flush.
+  const bool wants_more = from < read->watermarks().readable_end(isolation) && max_bytes >= largest_batch;
   return {.bytes = bytes, .has_more = wants_more || (segment.sealed() && from >= segment.end)};
 }
 

@@ -47,11 +47,11 @@ class Costs(NodeCase):
 
     def test_one_fetch_brings_as_much_of_a_partition_as_the_client_allows(self):
         records = batch([bytes(100_000)])
-        for _ in range(40):
+        for written in range(1, 41):  # wherever the segment's file ends
             self.assertEqual(self.asking.produce("wide", records)[0], 0)
-        for batches in (1, 10, 30):
-            response = self.asking.call(FetchRequest[4](-1, 0, 1, 50 << 20, 0, [("wide", [(0, 0, batches * len(records))])]))
-            self.assertEqual(len(response.topics[0][1][0][-1]), batches * len(records))
+            for batches in (1, 10, 30):
+                response = self.asking.call(FetchRequest[4](-1, 0, 1, 50 << 20, 0, [("wide", [(0, 0, batches * len(records))])]))
+                self.assertEqual(len(response.topics[0][1][0][-1]), min(batches, written) * len(records))
 
     def test_responses_grow_for_a_consumer_that_reads_them_up_to_a_bound(self):
         for _ in range(40):

@@ -52,6 +52,12 @@ TEST_F(PartitionFetchTest, ContinuesFromASealedSegmentIntoTheOpenOne) {
   EXPECT_TRUE(fetch_.end_pass());
 }
 
+TEST_F(PartitionFetchTest, ContinuesAShortReadWhileAnotherBatchFits) {
+  fetch_.max_bytes = total_size(batches(0, 4, 9).batches) - 1;
+  EXPECT_TRUE(add(open_, batches(0, 2, 9)).has_more);
+  EXPECT_FALSE(add(open_, batches(2, 1, 9)).has_more);
+}
+
 TEST_F(PartitionFetchTest, KeepsTheLastBatchBackWhileTheEndIsUnknown) {
   add(sealed_, batches(0, 2, 2));
   EXPECT_GT(fetch_.complete(Isolation::kReadUncommitted, part_), 0U);
