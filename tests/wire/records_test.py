@@ -5,6 +5,7 @@ import time
 
 from kafka.protocol.admin import AlterConfigsRequest
 from kafka.protocol.fetch import FetchRequest
+from kafka.protocol.metadata import MetadataRequest
 
 from batches import make_batch
 from kafka_port import EARLIEST, LATEST, DeleteRecords, InitProducerId, batch
@@ -88,7 +89,9 @@ class ThreeNodes(NodeCase):
 
     def create(self, topic, *shape, records=1):
         self.assertEqual(self.client.create(topic, 1, *shape), 0)
-        self.assertEqual(self.client.produce(topic, batch([b"v" * 1000] * records)), (0, 0), "".join(map(self.log, self.nodes)))
+        # A node that was slow while it started gets its replica later.
+        until(lambda: len(self.client.call(MetadataRequest[1]([topic])).topics[0][3][0][4]) >= 3, "all nodes are in sync")
+        self.assertEqual(self.client.produce(topic, batch([b"v" * 1000] * records)), (0, 0))
         leader = self.nodes[self.client.leader(topic) - 1]
         return leader, [node for node in self.nodes if node is not leader]
 
