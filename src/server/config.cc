@@ -123,13 +123,6 @@ std::string trimmed(const std::string& text) {
   return text.substr(first, text.find_last_not_of(" \t\r") + 1 - first);
 }
 
-/// Strips the quotes and line ends that some readers of environment files, unlike a shell, leave in the value.
-std::string unquoted(const std::string& text) {
-  const std::string value = trimmed(text);
-  const bool quoted = value.size() >= 2 && value.front() == value.back() && (value[0] == '"' || value[0] == '\'');
-  return quoted ? value.substr(1, value.size() - 2) : value;
-}
-
 /// A variable overrides the file. The image's defaults do not, or a port meant for 127.0.0.1 would be open to all. An
 /// empty variable, as a template leaves it for a missing value, may not override a setting that protects the node.
 Result<GivenSettings> read_environment(const Environment& environment, const GivenSettings& file,
@@ -296,6 +289,12 @@ std::string describe_origins(const Config& config) {
 std::string Config::advertised_kafka_address() const {
   const std::string& advertised = kafka_advertise.empty() ? kafka_host : kafka_advertise;
   return net::split_address(advertised) ? advertised : net::join_address(advertised, kafka_port);
+}
+
+std::string unquoted(const std::string& text) {
+  const std::string value = trimmed(text);
+  const bool quoted = value.size() >= 2 && value.front() == value.back() && (value[0] == '"' || value[0] == '\'');
+  return quoted ? value.substr(1, value.size() - 2) : value;
 }
 
 Environment process_environment() {

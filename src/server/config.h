@@ -160,6 +160,8 @@ struct Information {
 
 using Environment = std::function<std::optional<std::string>(const std::string& name)>;
 Environment process_environment();
+/// Strips the quotes and line ends that some readers of environment files, unlike a shell, leave in the value.
+std::string unquoted(const std::string& text);
 
 /// `arguments` without the program's name.
 Result<std::variant<Config, Information>> read_config(const std::vector<std::string>& arguments,

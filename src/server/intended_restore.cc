@@ -52,7 +52,8 @@ std::optional<Config> intended_restore(const std::vector<std::string>& arguments
   if (values.contains("check-config") || values.contains("join")) return std::nullopt;
   for (const auto& [name, variable] :
        {std::pair("config", "WALRUS_CONFIG"), {"data-dir", "WALRUS_DATA_DIR"}, {"node-id", "WALRUS_NODE_ID"}}) {
-    if (const std::string value = environment(variable).value_or(""); !value.empty()) values.emplace(name, value);
+    const std::string value = unquoted(environment(variable).value_or(""));
+    if (!value.empty()) values.emplace(name, value);
   }
   const bool is_unreadable = values.contains("config") && !add_typed_lines(values.at("config"), values);
   if (std::ranges::none_of(std::views::keys(values), looks_like_restore)) return std::nullopt;

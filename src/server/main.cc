@@ -79,7 +79,8 @@ int refuse_settings(const std::vector<std::string>& arguments, std::string reaso
 }
 
 void note_wanted_restore(walrus::server::Config& config) {
-  const bool has_variable = !walrus::server::process_environment()("WALRUS_RESTORE_FROM").value_or("").empty();
+  const std::string variable = walrus::server::process_environment()("WALRUS_RESTORE_FROM").value_or("");
+  const bool has_variable = !walrus::server::unquoted(variable).empty();
   if (has_variable && !config.restore) {
     config.warnings.emplace_back("WALRUS_RESTORE_FROM restores nothing: unset it, and give the flag --restore-from");
   }

@@ -139,6 +139,7 @@ class ForkTest(DirectoryCase):
             (self.folder / "restoring_1").rmdir()
         (file := self.folder / "walrusd.toml").write_text(f'data-dir = "{self.folder}"\nrestore-from = "{self.bucket}"\n')
         for flags, variables in ((["--config", file], {}), (["--resotre-from", self.bucket], {"WALRUS_DATA_DIR": self.folder}),
+                                 (["--restore-from"], {"WALRUS_DATA_DIR": f'"{self.folder}"\r'}),
                                  (["--data-dir", self.folder], {"WALRUS_RESTORE_FROM": self.bucket})):
             subprocess.run([WALRUSD, "--client-port", "0", "--raft-port", "0", *flags], env=variables, capture_output=True, timeout=60)
             self.assertIn("an earlier restore did not finish", self.refusal(), flags)
