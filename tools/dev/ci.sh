@@ -52,7 +52,7 @@ ci_read_options() {
     esac
     shift
   done
-  [ -z "$again" ] || [ -z "${only[*]}$has_parts$has_base" ] || fail "--failed repeats steps as they ran, and takes no other option"
+  [ -z "$again" ] || [ -z "${only[*]}${full[*]}$has_parts$has_base" ] || fail "--failed repeats steps as they ran, and takes no other option"
   [ -z "${only[*]}" ] || [ -z "$has_parts" ] || fail "--only goes with neither --quick nor --readme-first"
   if [ -z "$again${only[*]}" ]; then
     mapfile -t chosen < <(ci_names "${parts[@]}" "${full[@]}")
