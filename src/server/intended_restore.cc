@@ -1,10 +1,15 @@
 #include "server/intended_restore.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <map>
 #include <ranges>
+#include <string_view>
+#include <utility>
 
 #include "base/edit_distance.h"
+#include "base/text_encoding.h"
 #include "base/text_file.h"
 #include "server/setting_names.h"
 #include "settings/config_file.h"
@@ -12,56 +17,105 @@
 namespace walrus::server {
 namespace {
 
-/// Values by the name of their flag, without its dashes. The first source that has a name counts.
+/// Values by the letters_of() their name. The first source that has a name counts.
 using TypedValues = std::map<std::string, std::string>;
+
+/// "datadir" for --data-dir, data_dir and WALRUS_DATA_DIR.
+std::string letters_of(std::string_view name) {
+  constexpr std::string_view kProgram = "walrus";
+  constexpr std::size_t kMaxLetters = 64;
+  std::string letters = lower_case(name);
+  std::erase_if(letters, [](char c) { return c < 'a' || c > 'z'; });
+  return letters.substr(letters.starts_with(kProgram) ? kProgram.size() : 0, kMaxLetters);
+}
+
+/// Word processors turn two hyphens into a dash.
+bool is_typed_flag(std::string_view word) {
+  return word.starts_with('-') || word.starts_with("–") || word.starts_with("—");
+}
 
 TypedValues typed_flags(const std::vector<std::string>& arguments) {
   TypedValues values;
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     const std::string& word = arguments[i];
-    const std::size_t name = word.find_first_not_of('-');
-    if (name == 0 || name == std::string::npos) continue;
+    if (!is_typed_flag(word)) continue;
     const std::size_t equals = word.find('=');
-    const std::string next = i + 1 < arguments.size() && !arguments[i + 1].starts_with('-') ? arguments[i + 1] : "";
-    values.emplace(word.substr(name, equals - name), equals == std::string::npos ? next : word.substr(equals + 1));
+    const std::string next = i + 1 < arguments.size() && !is_typed_flag(arguments[i + 1]) ? arguments[i + 1] : "";
+    values.emplace(letters_of(word.substr(0, equals)), equals == std::string::npos ? next : word.substr(equals + 1));
   }
   return values;
 }
 
-Status add_typed_lines(const std::string& path, TypedValues& values) {
-  WALRUS_ASSIGN(const std::string text, read_text_file(path));
+Status add_typed_lines(std::string_view text, TypedValues& values) {
   WALRUS_ASSIGN(const auto lines, settings::parse_config_file(text));
   for (const settings::ConfigLine& line : lines) {
-    const Setting* const setting = find_setting(line.name);
-    if (line.values.size() == 1) values.emplace(setting != nullptr ? setting->name : line.name, line.values.front());
+    if (line.values.size() == 1) values.emplace(letters_of(line.name), line.values.front());
   }
   return {};
 }
 
-bool looks_like_restore(const std::string& name) {
+/// After a syntax error, which it returns, it adds each line that is right by itself, and the names of the others.
+Status add_typed_file(const std::string& path, TypedValues& values) {
+  WALRUS_ASSIGN(const std::string text, read_text_file(path));
+  Status whole = add_typed_lines(text, values);
+  if (whole) return whole;
+  for (const auto range : std::views::split(text, '\n')) {
+    const std::string_view line(range.begin(), range.end());
+    if (!add_typed_lines(line, values)) values.emplace(letters_of(line.substr(0, line.find_first_of("=:"))), "");
+  }
+  return whole;
+}
+
+bool looks_like_restore(const std::string& letters) {
   constexpr std::size_t kMaxEdits = 4;  // as far as recover-from
-  if (name == "at" || name == "timeline" || name == "drill") return true;
-  return find_setting(name) == nullptr &&
-         (name.starts_with("restore") || edit_distance(name, "restore-from") <= kMaxEdits);
+  if (letters == "at" || letters == "timeline" || letters == "drill") return true;
+  if (std::ranges::any_of(settings(), [&](const Setting& each) { return letters_of(each.name) == letters; }))
+    return false;
+  return letters.starts_with("restore") || edit_distance(letters, "restorefrom") <= kMaxEdits;
+}
+
+std::string typed_variable(const Environment& environment, const std::string& name) {
+  return unquoted(environment(name).value_or(""));
 }
 
 }  // namespace
 
 std::optional<Config> intended_restore(const std::vector<std::string>& arguments, const Environment& environment) {
   TypedValues values = typed_flags(arguments);
-  if (values.contains("check-config") || values.contains("join")) return std::nullopt;
-  for (const auto& [name, variable] :
-       {std::pair("config", "WALRUS_CONFIG"), {"data-dir", "WALRUS_DATA_DIR"}, {"node-id", "WALRUS_NODE_ID"}}) {
-    const std::string value = unquoted(environment(variable).value_or(""));
-    if (!value.empty()) values.emplace(name, value);
+  if (values.contains("checkconfig") || values.contains("join")) return std::nullopt;
+  for (const char* const name : {"WALRUS_CONFIG", "WALRUS_DATA_DIR", "WALRUS_NODE_ID"}) {
+    if (const std::string value = typed_variable(environment, name); !value.empty())
+      values.emplace(letters_of(name), value);
   }
-  const bool is_unreadable = values.contains("config") && !add_typed_lines(values.at("config"), values);
+  const bool is_unreadable = values.contains("config") && !add_typed_file(values.at("config"), values);
   if (std::ranges::none_of(std::views::keys(values), looks_like_restore)) return std::nullopt;
   Config config;
-  if (values.contains("node-id")) (void)find_setting("node-id")->assign(config, values.at("node-id"));
+  if (values.contains("nodeid")) (void)find_setting("node-id")->assign(config, values.at("nodeid"));
   if (is_unreadable || values.contains("dev")) config.data_dir.clear();
-  if (values.contains("data-dir")) config.data_dir = values.at("data-dir");
+  if (values.contains("datadir")) config.data_dir = values.at("datadir");
   return config;
+}
+
+std::optional<std::string> find_restore_variable(const std::vector<std::string>& names,
+                                                 const Environment& environment) {
+  constexpr std::size_t kMaxEdits = 2;  // not WALRUS_RESTORE_PORT, which Kubernetes sets for a Service of that name
+  for (const std::string& name : names) {
+    const bool is_alike = name.starts_with("WALRUS_") && edit_distance(letters_of(name), "restorefrom") <= kMaxEdits;
+    if (is_alike && !typed_variable(environment, name).empty()) return name;
+  }
+  return std::nullopt;
+}
+
+Status check_restore_variables(const RestoreFlags& flags, const Environment& environment) {
+  const RestoreFlags defaults;
+  for (const auto& [name, has_flag] : {std::pair("WALRUS_AT", flags.at_ms != defaults.at_ms),
+                                       {"WALRUS_TIMELINE", flags.timeline != defaults.timeline},
+                                       {"WALRUS_DRILL", flags.drill}}) {
+    if (has_flag || typed_variable(environment, name).empty()) continue;
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("{} has no effect: give the flag --{}, or unset the variable", name, letters_of(name)));
+  }
+  return {};
 }
 
 }  // namespace walrus::server

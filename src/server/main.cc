@@ -78,15 +78,6 @@ int refuse_settings(const std::vector<std::string>& arguments, std::string reaso
   return refuse(walrus::ExitCode::kUsage, reason);
 }
 
-void note_wanted_restore(walrus::server::Config& config) {
-  const std::string variable = walrus::server::process_environment()("WALRUS_RESTORE_FROM").value_or("");
-  const bool has_variable = !walrus::server::unquoted(variable).empty();
-  if (has_variable && !config.restore) {
-    config.warnings.emplace_back("WALRUS_RESTORE_FROM restores nothing: unset it, and give the flag --restore-from");
-  }
-  if (config.restore || has_variable) walrus::server::mark_restore(config);
-}
-
 std::vector<std::string> variable_names() {
   std::vector<std::string> names;
   for (char** variable = environ; *variable != nullptr; ++variable) {
@@ -94,6 +85,14 @@ std::vector<std::string> variable_names() {
     names.emplace_back(text.substr(0, text.find('=')));
   }
   return names;
+}
+
+void note_wanted_restore(walrus::server::Config& config) {
+  const auto variable = walrus::server::find_restore_variable(variable_names(), walrus::server::process_environment());
+  if (variable && !config.restore) {
+    config.warnings.push_back(*variable + " restores nothing: unset it, and give the flag --restore-from");
+  }
+  if (config.restore || variable) walrus::server::mark_restore(config);
 }
 
 }  // namespace

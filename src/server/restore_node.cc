@@ -16,6 +16,7 @@
 #include "metadata/state/uuid_bytes.h"
 #include "net/tcp_acceptor.h"
 #include "server/identity.h"
+#include "server/intended_restore.h"
 
 namespace walrus::server {
 namespace {
@@ -97,6 +98,7 @@ Status restore_node(const Config& config) {
     }
     return fail(ErrorCode::kRefused, directory + " is not empty: a restore needs a new --data-dir");
   }
+  WALRUS_TRY(check_restore_variables(*config.restore, process_environment()));
   if (!config.join.empty()) {
     log::warn("--restore-from begins a new cluster, and does not join {}: start all other nodes without --restore-from",
               fmt::join(config.join, ", "));

@@ -137,15 +137,29 @@ class ForkTest(DirectoryCase):
             self.refusal("--restore-from", self.bucket, *flags)
             self.assertIn("an earlier restore did not finish", self.refusal(), flags)
             (self.folder / "restoring_1").rmdir()
-        (file := self.folder / "walrusd.toml").write_text(f'data-dir = "{self.folder}"\nrestore-from = "{self.bucket}"\n')
-        for flags, variables in ((["--config", file], {}), (["--resotre-from", self.bucket], {"WALRUS_DATA_DIR": self.folder}),
-                                 (["--restore-from"], {"WALRUS_DATA_DIR": f'"{self.folder}"\r'}),
-                                 (["--data-dir", self.folder], {"WALRUS_RESTORE_FROM": self.bucket})):
-            subprocess.run([WALRUSD, "--client-port", "0", "--raft-port", "0", *flags], env=variables, capture_output=True, timeout=60)
-            self.assertIn("an earlier restore did not finish", self.refusal(), flags)
-            (self.folder / "restoring_1").rmdir()
         self.refusal("--restore-from", self.bucket, "--at", "yesterday", "--check-config")
         self.start()
+
+    def expect_failed_restore(self, *flags, **variables):
+        done = subprocess.run([WALRUSD, "--client-port", "0", "--raft-port", "0", *flags], env=variables, cwd=self.folder,
+                              text=True, capture_output=True, timeout=60)
+        self.assertTrue((self.folder / "restoring_1").exists(), done.stderr)
+        self.assertIn("an earlier restore did not finish", self.refusal())
+        (self.folder / "restoring_1").rmdir()
+        return done.stderr
+
+    def test_a_restore_that_is_asked_for_in_a_wrong_way_counts_as_failed(self):
+        for line in 'restore-from = "b"', "WALRUS_RESTORE_FROM=b", "restore-from: b", 'restore-from = "b':
+            for encoding in "utf-8", "utf-16":
+                (self.folder / "walrusd.toml").write_text(f'data-dir = "{self.folder}"\r\n{line}\r\n', encoding)
+                self.expect_failed_restore("--config", "walrusd.toml")
+        self.expect_failed_restore("--resotre-from", self.bucket, WALRUS_DATA_DIR=f'"{self.folder}"\r')
+        self.expect_failed_restore("--datadir", self.folder, "\N{EM DASH}restore-from", self.bucket)
+        for name in "WALRUS_RESTORE_FROM", "WALRUS_RESTORE_FORM":
+            self.expect_failed_restore("--data-dir", self.folder, **{name: self.bucket})
+        for name in "WALRUS_AT", "WALRUS_TIMELINE", "WALRUS_DRILL":
+            said = self.expect_failed_restore("--data-dir", self.folder, "--restore-from", self.bucket, **{name: "1"})
+            self.assertIn(f"{name} has no effect", said)
 
     def test_a_restore_names_what_a_failed_start_has_left(self):
         self.refusal("--tls-cert", self.folder / "missing")
