@@ -34,14 +34,19 @@ bool is_typed_flag(std::string_view word) {
   return word.starts_with('-') || word.starts_with("–") || word.starts_with("—");
 }
 
+/// A word that is not the value of a flag counts as a flag, as in `walrusd restore`.
 TypedValues typed_flags(const std::vector<std::string>& arguments) {
   TypedValues values;
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     const std::string& word = arguments[i];
-    if (!is_typed_flag(word)) continue;
     const std::size_t equals = word.find('=');
-    const std::string next = i + 1 < arguments.size() && !is_typed_flag(arguments[i + 1]) ? arguments[i + 1] : "";
-    values.emplace(letters_of(word.substr(0, equals)), equals == std::string::npos ? next : word.substr(equals + 1));
+    std::string value;
+    if (equals != std::string::npos) {
+      value = word.substr(equals + 1);
+    } else if (i + 1 < arguments.size() && !is_typed_flag(arguments[i + 1])) {
+      value = arguments[++i];
+    }
+    values.emplace(letters_of(word.substr(0, equals)), value);
   }
   return values;
 }
@@ -82,7 +87,8 @@ std::string typed_variable(const Environment& environment, const std::string& na
 
 std::optional<Config> intended_restore(const std::vector<std::string>& arguments, const Environment& environment) {
   TypedValues values = typed_flags(arguments);
-  if (values.contains("checkconfig") || values.contains("join")) return std::nullopt;
+  if (values.contains("checkconfig")) return std::nullopt;
+  const bool has_join_flag = values.contains("join");
   for (const char* const name : {"WALRUS_CONFIG", "WALRUS_DATA_DIR", "WALRUS_NODE_ID"}) {
     if (const std::string value = typed_variable(environment, name); !value.empty())
       values.emplace(letters_of(name), value);
@@ -91,6 +97,8 @@ std::optional<Config> intended_restore(const std::vector<std::string>& arguments
   if (std::ranges::none_of(std::views::keys(values), looks_like_restore)) return std::nullopt;
   Config config;
   if (values.contains("nodeid")) (void)find_setting("node-id")->assign(config, values.at("nodeid"));
+  // Either flag may be the slip. A mark with no node's id lets the node join, but not create a cluster.
+  if (has_join_flag) config.node_id = NodeId();
   if (is_unreadable || values.contains("dev")) config.data_dir.clear();
   if (values.contains("datadir")) config.data_dir = values.at("datadir");
   return config;

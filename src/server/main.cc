@@ -5,6 +5,7 @@
 #include <csignal>
 #include <cstdio>
 #include <exception>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -87,12 +88,14 @@ std::vector<std::string> variable_names() {
   return names;
 }
 
-void note_wanted_restore(walrus::server::Config& config) {
-  const auto variable = walrus::server::find_restore_variable(variable_names(), walrus::server::process_environment());
+/// Returns the variable that asks for a restore, if there is one.
+std::optional<std::string> note_wanted_restore(walrus::server::Config& config) {
+  auto variable = walrus::server::find_restore_variable(variable_names(), walrus::server::process_environment());
   if (variable && !config.restore) {
     config.warnings.push_back(*variable + " restores nothing: unset it, and give the flag --restore-from");
   }
   if (config.restore || variable) walrus::server::mark_restore(config);
+  return variable;
 }
 
 }  // namespace
@@ -117,7 +120,7 @@ int main(int argc, char** argv) {
     return 0;
   }
   auto& config = std::get<server::Config>(*parsed);
-  note_wanted_restore(config);
+  const std::optional<std::string> restore_variable = note_wanted_restore(config);
   if (const Status spelt = server::check_misspelt_protection(variable_names()); !spelt) {
     return refuse(ExitCode::kUsage, spelt.error().detail);
   }
@@ -160,7 +163,8 @@ int main(int argc, char** argv) {
     return refuse_start(config, ExitCode::kEnvironment, "nothing was restored: " + restored.error().detail);
   }
   if (const Status finished = server::check_no_unfinished_restore(config); !finished) {
-    return refuse_start(config, ExitCode::kIdentity, finished.error().detail);
+    const std::string also = restore_variable ? " and unset " + *restore_variable : "";
+    return refuse_start(config, ExitCode::kIdentity, finished.error().detail + also);
   }
   auto node = server::Server::open(config);
   if (!node) return refuse_start(config, node.error().code, node.error().reason);

@@ -124,7 +124,7 @@ Status check_no_unfinished_restore(const Config& config) {
   return fail(
       ErrorCode::kRefused,
       fmt::format("an earlier restore did not finish, so this node has none of the backup's data: start it with "
-                  "--restore-from again. To start it empty instead, remove {}",
+                  "--restore-from again. To start it empty instead, or to join a restored node, remove {}",
                   *unfinished));
 }
 
