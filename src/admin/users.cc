@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "admin/lockout.h"
 #include "base/ip_address.h"
 #include "base/limits.h"
 #include "base/text_encoding.h"
@@ -74,9 +75,10 @@ io::Flow<Status> set_user(Call call, metadata::SetUser user) {
 
 io::Flow<Status> delete_user(Call call, std::string user) {
   return change_cluster(std::move(call), Action::kAlterCluster, {},
-                        [user = std::move(user)](const metadata::View& view) {
+                        [user = std::move(user)](const metadata::View& view) -> Result<metadata::Command> {
                           metadata::Command command;
                           command.mutable_delete_user()->set_name(user_meant_by(view, user));
+                          WALRUS_TRY(check_no_lockout(view, command));
                           return command;
                         });
 }
@@ -125,7 +127,8 @@ io::Flow<ChangedAcls> change_some_acls(Call call, AclChange change, std::vector<
     metadata::Command command;
     const std::span<const metadata::Acl> left = std::span(acls).subspan(changed.count);
     const auto some = left.first(add_acls(change, left, *command.mutable_change_rights()));
-    changed.rest = co_await propose(call, fixed_plan(std::move(command)));
+    changed.rest = check_no_lockout(*call.metadata.view(), command);
+    if (changed.rest) changed.rest = co_await propose(call, fixed_plan(std::move(command)));
     if (changed.rest) changed.count += some.size();
     if (!call.change.empty()) continue;
     for (const metadata::Acl& acl : some) call.audit(describe(change, acl), changed.rest);

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "admin/lockout.h"
 #include "base/log.h"
 #include "metadata/state/access/access.h"
 
@@ -28,13 +29,30 @@ void FirstUser::make() {
   begun_ = true;
   metadata_.propose(command_, [this](const Result<metadata::Applied>& applied) {
     const Status outcome = metadata::outcome_of(applied);
-    const std::string& name = command_.set_user().name();
-    if (outcome) return log::info("user {} administers the cluster", name);
-    log::warn("user {} is not created yet: {}", name, outcome.error().message());
-    retry_ = loop_.after(kUserRetry, [this] {
-      begun_ = false;
-      make();
-    });
+    if (outcome && command_.set_user().must() != metadata::SetUser::BE_FIRST) return remove_denials();
+    finish(outcome);
+  });
+}
+
+void FirstUser::remove_denials() {
+  const metadata::Command removal = admin::end_lockout(*metadata_.view(), command_.set_user().name());
+  if (!removal.has_change_rights()) return finish({});
+  for (const metadata::Right& denial : removal.change_rights().remove()) {
+    const bool denies_all = static_cast<metadata::Operation>(denial.operation()) == metadata::Operation::kAll;
+    log::warn("--reset-admin removes the DENY of `{} cluster` for user {}", denies_all ? "all" : "alter",
+              denial.user());
+  }
+  metadata_.propose(removal,
+                    [this](const Result<metadata::Applied>& applied) { finish(metadata::outcome_of(applied)); });
+}
+
+void FirstUser::finish(const Status& outcome) {
+  const std::string& name = command_.set_user().name();
+  if (outcome) return log::info("user {} administers the cluster", name);
+  log::warn("user {} is not created yet: {}", name, outcome.error().message());
+  retry_ = loop_.after(kUserRetry, [this] {
+    begun_ = false;
+    make();
   });
 }
 

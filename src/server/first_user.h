@@ -12,11 +12,14 @@ namespace walrus::server {
 
 class FirstUser {
  public:
-  /// `command` is a SetUser. If it requires BE_FIRST, it is not proposed when users exist.
+  /// `command` is a SetUser. If it requires BE_FIRST, it is not proposed when users exist. Otherwise the DENYs that
+  /// keep the user from administering the cluster are removed, too.
   FirstUser(io::Loop& loop, metadata::MetadataClient& metadata, metadata::Command command);
 
  private:
   void make();
+  void remove_denials();
+  void finish(const Status& outcome);
 
   io::Loop& loop_;
   metadata::MetadataClient& metadata_;

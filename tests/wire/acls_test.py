@@ -126,6 +126,25 @@ class Rights(SecuredCase):
         self.set_password("add", "User:shop", "secret")
         self.cli(self.one, "acl", "add", "User:shop", "read", "topic", "logs", "--deny")
 
+    def test_denials_leave_an_administrator_and_a_reset_removes_them(self):
+        node = self.start_secured()
+
+        def expect_refused(*commands):
+            for command in commands:
+                self.assertIn("nobody could administer", self.try_cli(node, *command.split()).stderr, command)
+        expect_refused("acl add * alter cluster --deny", "acl add User:root all cluster --deny")
+        self.cli(node, "acl", "add", "ann", "alter", "cluster")
+        self.cli(node, "acl", "add", "ann", "all", "cluster", "--deny")
+        expect_refused("acl add root alter cluster --deny", "acl remove root", "user delete root")
+        self.cli(node, "acl", "add", "bob", "alter", "cluster")
+        self.cli(node, "acl", "add", "root", "all", "cluster", "--deny")
+        self.assertIn("not allowed", self.try_cli(node, "acl", "remove", "bob").stderr)
+        self.end(node, node.process)
+        self.launch(node, "--admin-user-file", self.folder / "first", "--reset-admin")
+        self.await_log(node, "removes the DENY of `all cluster` for user root")
+        until(lambda: self.try_cli(node, "acl", "remove", "bob").returncode == 0, "root administers again")
+        self.cli(node, "acl", "remove", "ann", "all", "cluster", "--deny")
+
     def test_a_denial_for_a_pattern_is_refused(self):
         self.secure()
         for resource in ("topic", "pay*"), ("topics", "pay*"), ("topics", "*"), ("group", "*-test"), ("transactional-id", "pay.*"):
