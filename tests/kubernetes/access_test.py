@@ -115,6 +115,7 @@ class AccessTest(ReleaseCase):
         users = [{"name": "late", "secret": "missing"}, {"name": "admin", "absent": True}, {"name": "ann", "absent": True}, users[1],
                  {"name": "new", "secret": "login"}]
         acls = [write("*"), write("cy", deny=True, host="no.address"), write("User:bob", absent=True), write("di", deny=True)]
+        acls.insert(0, {"user": "*", "operations": ["all", "describe"], "resource": "cluster", "deny": True})
         with self.assertRaisesRegex(AssertionError, "post-upgrade hooks failed"):
             self.helm("upgrade", **self.secured(topics=[{"name": "logs", "config": {"retention.mss": 1}}], users=users, acls=acls))
         self.assertEqual(self.acls(), {"di denied"})
@@ -123,6 +124,15 @@ class AccessTest(ReleaseCase):
             self.assertIn(cause, str([pod["status"] for pod in api(f"{self.objects}/pods")["items"]]))
         self.log_in("bob", "changed")
         self.cli("topic", "list")
+
+    def test_of_two_entries_that_contradict_each_other_the_revocation_applies(self):
+        grants = [write("ann"), write("bob", operations=["all"]), write("cy", deny=True, absent=True), write("di")]
+        self.helm("install", **self.secured(acls=grants))
+        revocations = [write("User:ann", absent=True), grants[1] | {"absent": True}, write("cy", deny=True)]
+        with self.assertRaisesRegex(AssertionError, "post-upgrade hooks failed"):
+            self.helm("upgrade", **self.secured(acls=revocations + grants))
+        self.assertEqual(self.acls(), {"cy denied", "di"})
+        self.assertIn("both with and without absent", str([pod["status"] for pod in api(f"{self.objects}/pods")["items"]]))
 
     def test_every_kubectl_apply_runs_the_values_and_a_late_secret_holds_back_only_its_user(self):
         def all_done():

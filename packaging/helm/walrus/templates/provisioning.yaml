@@ -3,15 +3,15 @@
 {{- list (trimPrefix "User:" .user) .resource .name .prefix (empty .deny) (.host | default "*") | toJson }}
 {{- end }}
 
-{{- /* The operations that "all" removes: each one that no other entry asks for. Takes the absent entry and all entries. */}}
+{{- /* The operations that "all" removes: itself, and each one that no other entry asks for. Takes the absent entry and all entries. */}}
 {{- define "walrus.allUnwanted" }}
-{{- $operations := splitList " " "all read write create delete alter describe cluster_action describe_configs alter_configs idempotent_write" }}
+{{- $operations := splitList " " "read write create delete alter describe cluster_action describe_configs alter_configs idempotent_write" }}
 {{- range last . }}
 {{- if and (not .absent) (eq (include "walrus.aclKey" .) (include "walrus.aclKey" (first $))) }}
 {{- range join "," .operations | splitList "," }}{{ $operations = without $operations (snakecase (trim .)) }}{{ end }}
 {{- end }}
 {{- end }}
-{{- join "," $operations }}
+{{- prepend $operations "all" | join "," }}
 {{- end }}
 
 {{- /* The arguments of scripts/provision. Each value is a word of its own, so no shell reads it. */}}
@@ -30,14 +30,21 @@
 {{- else }}{{ $steps = append $steps (list "user" .name (printf "password-%d" $index) (.bytesPerSecond | default 0)) }}
 {{- end }}
 {{- end }}
+{{- $revoked := dict }}
+{{- range $acl := .acls }}
+{{- if ne (empty .absent) (empty .deny) }}
+{{- range join "," .operations | splitList "," }}{{ $_ := set $revoked (print (include "walrus.aclKey" $acl) (snakecase (trim .))) true }}{{ end }}
+{{- end }}
+{{- end }}
 {{- range $acl := .acls }}
 {{- $function := print (empty .absent | ternary "" "no_") (empty .deny | ternary "allow" "deny") }}
 {{- $flags := compact (list (empty .host | ternary "" (printf "--host=%s" .host))) }}
 {{- $resource := compact (list (print .resource (empty .prefix | ternary "" "s")) .name .prefix) }}
-{{- range .operations }}
-{{- $operations := snakecase . }}
+{{- range join "," .operations | splitList "," }}
+{{- $operations := snakecase (trim .) }}
+{{- $contradicts := and (has $function (list "allow" "no_deny")) (hasKey $revoked (print (include "walrus.aclKey" $acl) $operations)) }}
 {{- if and $acl.absent (eq $operations "all") }}{{ $operations = include "walrus.allUnwanted" (list $acl $.acls) }}{{ end }}
-{{- $steps = append $steps (concat (list $function) $flags (list $acl.user $operations) $resource) }}
+{{- $steps = append $steps (concat (list (ternary "contradiction" $function $contradicts)) $flags (list $acl.user $operations) $resource) }}
 {{- end }}
 {{- end }}
 {{- range $steps }}
