@@ -88,7 +88,6 @@ std::string typed_variable(const Environment& environment, const std::string& na
 std::optional<Config> intended_restore(const std::vector<std::string>& arguments, const Environment& environment) {
   TypedValues values = typed_flags(arguments);
   if (values.contains("checkconfig")) return std::nullopt;
-  const bool has_join_flag = values.contains("join");
   for (const char* const name : {"WALRUS_CONFIG", "WALRUS_DATA_DIR", "WALRUS_NODE_ID"}) {
     if (const std::string value = typed_variable(environment, name); !value.empty())
       values.emplace(letters_of(name), value);
@@ -97,8 +96,6 @@ std::optional<Config> intended_restore(const std::vector<std::string>& arguments
   if (std::ranges::none_of(std::views::keys(values), looks_like_restore)) return std::nullopt;
   Config config;
   if (values.contains("nodeid")) (void)find_setting("node-id")->assign(config, values.at("nodeid"));
-  // Either flag may be the slip. A mark with no node's id lets the node join, but not create a cluster.
-  if (has_join_flag) config.node_id = NodeId();
   if (is_unreadable || values.contains("dev")) config.data_dir.clear();
   if (values.contains("datadir")) config.data_dir = values.at("datadir");
   return config;

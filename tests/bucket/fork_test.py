@@ -158,15 +158,10 @@ class ForkTest(DirectoryCase):
         for name in "WALRUS_RESTORE_FROM", "WALRUS_RESTORE_FORM":
             self.assertIn(f"and unset {name}", self.expect_failed_restore("--data-dir", self.folder, **{name: self.bucket}))
         self.expect_failed_restore("--data-dir", self.folder, "restore", self.bucket)
+        self.expect_failed_restore("--data-dir", self.folder, "--restore-from", self.bucket, "--join", "127.0.0.1:1")
         for name in "WALRUS_AT", "WALRUS_TIMELINE", "WALRUS_DRILL":
             said = self.expect_failed_restore("--data-dir", self.folder, "--restore-from", self.bucket, **{name: "1"})
             self.assertIn(f"{name} has no effect", said)
-
-    def test_after_a_restore_with_join_the_node_joins_but_creates_no_cluster(self):
-        first = self.start()
-        self.refusal("--node-id", "2", "--restore-from", self.bucket, "--join", f"127.0.0.1:{first.raft_port}")
-        self.assertIn("an earlier restore did not finish", self.refusal("--node-id", "2"))
-        self.start(number=2, first=first)
 
     def test_a_restore_names_what_a_failed_start_has_left(self):
         self.refusal("--tls-cert", self.folder / "missing")
