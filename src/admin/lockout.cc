@@ -9,9 +9,9 @@
 namespace walrus::admin {
 namespace {
 
-/// Whether the ACL allows or denies administering the cluster, from any address.
+/// Whether the ACL allows or denies administering the cluster.
 bool is_about_administering(const metadata::Acl& acl) {
-  return acl.resource == metadata::Resource::kCluster && acl.host == metadata::kAny &&
+  return acl.resource == metadata::Resource::kCluster &&
          (acl.operation == metadata::Operation::kAlter || acl.operation == metadata::Operation::kAll);
 }
 
@@ -19,7 +19,7 @@ bool all_administrators_are_denied(const metadata::Access& access) {
   std::set<std::string_view> allowed;
   std::set<std::string_view> denied;
   for (const metadata::Acl& acl : access.acls) {
-    if (is_about_administering(acl)) (acl.deny ? denied : allowed).insert(acl.user);
+    if (is_about_administering(acl) && acl.host == metadata::kAny) (acl.deny ? denied : allowed).insert(acl.user);
   }
   return denied.contains(metadata::kAny) || std::ranges::includes(denied, allowed);
 }

@@ -12,7 +12,8 @@ namespace walrus::admin {
 /// kRefused if after this ChangeRights or DeleteUser a DENY would apply to every administrator.
 Status check_no_lockout(const metadata::View& view, const metadata::Command& command);
 
-/// The command that removes the DENYs that keep this user from administering the cluster. Empty if there are none.
+/// The command that removes the DENYs that keep this user from administering the cluster, whatever their host. Empty if
+/// there are none.
 metadata::Command end_lockout(const metadata::View& view, std::string_view user);
 
 }  // namespace walrus::admin

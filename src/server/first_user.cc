@@ -39,8 +39,8 @@ void FirstUser::remove_denials() {
   if (!removal.has_change_rights()) return finish({});
   for (const metadata::Right& denial : removal.change_rights().remove()) {
     const bool denies_all = static_cast<metadata::Operation>(denial.operation()) == metadata::Operation::kAll;
-    log::warn("--reset-admin removes the DENY of `{} cluster` for user {}", denies_all ? "all" : "alter",
-              denial.user());
+    log::warn("--reset-admin removes the DENY of `{} cluster` for user {} from host {}", denies_all ? "all" : "alter",
+              denial.user(), denial.host());
   }
   metadata_.propose(removal,
                     [this](const Result<metadata::Applied>& applied) { finish(metadata::outcome_of(applied)); });
