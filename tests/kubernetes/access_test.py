@@ -127,10 +127,12 @@ class AccessTest(ReleaseCase):
 
     def test_of_two_entries_that_contradict_each_other_the_revocation_applies(self):
         grants = [write("ann"), write("bob", operations=["all"]), write("cy", deny=True, absent=True), write("di")]
-        self.helm("install", **self.secured(acls=grants))
+        user = {"name": "eve", "secret": "admin"}
+        self.helm("install", **self.secured(acls=grants, users=[user]))
         revocations = [write("User:ann", absent=True), grants[1] | {"absent": True}, write("cy", deny=True)]
         with self.assertRaisesRegex(AssertionError, "post-upgrade hooks failed"):
-            self.helm("upgrade", **self.secured(acls=revocations + grants))
+            self.helm("upgrade", **self.secured(acls=revocations + grants, users=[user, user | {"absent": True}]))
+        self.assertNotIn("eve", self.cli("user", "list"))
         self.assertEqual(self.acls(), {"cy denied", "di"})
         self.assertIn("both with and without absent", str([pod["status"] for pod in api(f"{self.objects}/pods")["items"]]))
 

@@ -25,8 +25,11 @@
 {{- end }}
 {{- $steps = append $steps $step }}
 {{- end }}
+{{- $deleted := list }}
+{{- range .users }}{{ if .absent }}{{ $deleted = concat $deleted (list .name (trimPrefix "User:" .name)) }}{{ end }}{{ end }}
 {{- range $index, $user := .users }}
 {{- if .absent }}{{ $steps = append $steps (list "no_user" .name) }}
+{{- else if has .name $deleted }}{{ $steps = append $steps (list "contradiction" "user" .name) }}
 {{- else }}{{ $steps = append $steps (list "user" .name (printf "password-%d" $index) (.bytesPerSecond | default 0)) }}
 {{- end }}
 {{- end }}
