@@ -146,6 +146,17 @@ class Rights(SecuredCase):
         until(lambda: self.try_cli(node, "acl", "remove", "bob").returncode == 0, "root administers again")
         self.cli(node, "acl", "remove", "ann", "all", "cluster", "--deny")
 
+    def test_deleting_the_last_user_does_not_create_the_first_one_again(self):
+        one = self.start_secured()
+        two = self.start("--admin-user-file", self.folder / "first", number=2, first=one)
+        self.cli(one, "acl", "add", "ANONYMOUS", "all", "cluster")
+        until(lambda: self.try_cli(two, "user", "list").returncode == 0, "both nodes know the user")
+        self.cli(one, "user", "delete", "root")
+        self.login = []
+        for name in "ann", "bob":  # a proposal of the second node would come before these
+            self.cli(two, "acl", "add", name, "read", "topic", "logs")
+        self.assertNotIn("root", self.cli(two, "user", "list"))
+
     def test_a_denial_for_a_pattern_is_refused(self):
         self.secure()
         for resource in ("topic", "pay*"), ("topics", "pay*"), ("topics", "*"), ("group", "*-test"), ("transactional-id", "pay.*"):
