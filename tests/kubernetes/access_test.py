@@ -126,7 +126,7 @@ class AccessTest(ReleaseCase):
         self.cli("topic", "list")
 
     def test_of_two_entries_that_contradict_each_other_the_revocation_applies(self):
-        grants = [write("ann"), write("bob", operations=["all"]), write("cy", deny=True, absent=True), write("di")]
+        grants = [write("ann"), write("bob", operations=["all"]), write("cy", deny=True, absent=True), write("di"), write("eve")]
         user = {"name": "eve", "secret": "admin"}
         self.helm("install", **self.secured(acls=grants, users=[user]))
         revocations = [write("User:ann", absent=True), grants[1] | {"absent": True}, write("cy", deny=True)]

@@ -41,6 +41,7 @@
 {{- end }}
 {{- range $acl := .acls }}
 {{- $function := print (empty .absent | ternary "" "no_") (empty .deny | ternary "allow" "deny") }}
+{{- if and (eq $function "allow") (has (trimPrefix "User:" .user) $deleted) }}{{ $function = "skip" }}{{ end }}
 {{- $flags := compact (list (empty .host | ternary "" (printf "--host=%s" .host))) }}
 {{- $resource := compact (list (print .resource (empty .prefix | ternary "" "s")) .name .prefix) }}
 {{- range join "," .operations | splitList "," }}
