@@ -252,7 +252,9 @@ Status read_restore_flags(const CommandLine& line, Config& config) {
     return wrong("--restore-from and --bucket differ: a restored cluster reads its records from its bucket");
   }
   if (line.force_new_cluster || line.flags.contains("join")) {
-    return wrong("--restore-from begins a new cluster, which the other nodes join without it");
+    return wrong(
+        "--restore-from begins a new cluster, which the other nodes join without it: give it to one node only, and "
+        "there without --join or --force-new-cluster");
   }
   const auto at_ms = protocol::parse_typed_time(line.restore_at);
   if (!at_ms) return wrong("--at: " + at_ms.error().detail);
