@@ -74,8 +74,9 @@ Status add_typed_file(const std::string& path, TypedValues& values) {
 bool looks_like_restore(const std::string& letters) {
   constexpr std::size_t kMaxEdits = 4;  // as far as recover-from
   if (letters == "at" || letters == "timeline" || letters == "drill") return true;
-  if (std::ranges::any_of(settings(), [&](const Setting& each) { return letters_of(each.name) == letters; }))
+  if (std::ranges::any_of(settings(), [&](const Setting& each) { return letters_of(each.name) == letters; })) {
     return false;
+  }
   return letters.starts_with("restore") || edit_distance(letters, "restorefrom") <= kMaxEdits;
 }
 
@@ -89,8 +90,9 @@ std::optional<Config> intended_restore(const std::vector<std::string>& arguments
   TypedValues values = typed_flags(arguments);
   if (values.contains("checkconfig")) return std::nullopt;
   for (const char* const name : {"WALRUS_CONFIG", "WALRUS_DATA_DIR", "WALRUS_NODE_ID"}) {
-    if (const std::string value = typed_variable(environment, name); !value.empty())
+    if (const std::string value = typed_variable(environment, name); !value.empty()) {
       values.emplace(letters_of(name), value);
+    }
   }
   const bool is_unreadable = values.contains("config") && !add_typed_file(values.at("config"), values);
   if (std::ranges::none_of(std::views::keys(values), looks_like_restore)) return std::nullopt;
