@@ -27,7 +27,7 @@ void FirstUser::make() {
   const bool only_first = command_.set_user().must() == metadata::SetUser::BE_FIRST;
   if (begun_ || view->level() < kUsersLevel) return;
   begun_ = true;
-  if (has_users && only_first) return;  // for good: deleting the last user must not bring this one back
+  if (has_users && only_first) return;  // decided once: deleting the last user must not bring this one back
   metadata_.propose(command_, [this](const Result<metadata::Applied>& applied) {
     const Status outcome = metadata::outcome_of(applied);
     if (outcome && command_.set_user().must() != metadata::SetUser::BE_FIRST) return remove_denials();

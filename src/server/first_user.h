@@ -12,8 +12,8 @@ namespace walrus::server {
 
 class FirstUser {
  public:
-  /// `command` is a SetUser. If it requires BE_FIRST, it is not proposed when users exist. Otherwise the DENYs that
-  /// keep the user from administering the cluster are removed, too.
+  /// `command` is a SetUser. If it requires BE_FIRST, it is not proposed when users exist. Without BE_FIRST, the
+  /// DENYs that keep the user from administering the cluster are removed, too.
   FirstUser(io::Loop& loop, metadata::MetadataClient& metadata, metadata::Command command);
 
  private:
