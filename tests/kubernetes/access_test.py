@@ -115,7 +115,7 @@ class AccessTest(ReleaseCase):
         users = [{"name": "late", "secret": "missing"}, {"name": "admin", "absent": True}, {"name": "ann", "absent": True}, users[1],
                  {"name": "new", "secret": "login"}]
         acls = [write("*"), write("cy", deny=True, host="no.address"), write("User:bob", absent=True), write("di", deny=True)]
-        acls.insert(0, {"user": "*", "operations": ["all", "describe"], "resource": "cluster", "deny": True})
+        acls.insert(0, {"user": "*", "operations": ["all", "describe"], "resource": "cluster", "deny": True, "host": "*"})
         with self.assertRaisesRegex(AssertionError, "post-upgrade hooks failed"):
             self.helm("upgrade", **self.secured(topics=[{"name": "logs", "config": {"retention.mss": 1}}], users=users, acls=acls))
         self.assertEqual(self.acls(), {"di denied"})

@@ -42,7 +42,7 @@
 {{- range $acl := .acls }}
 {{- $function := print (empty .absent | ternary "" "no_") (empty .deny | ternary "allow" "deny") }}
 {{- if and (eq $function "allow") (has (trimPrefix "User:" .user) $deleted) }}{{ $function = "skip" }}{{ end }}
-{{- $flags := compact (list (empty .host | ternary "" (printf "--host=%s" .host))) }}
+{{- $flags := compact (list (.host | default "*" | eq "*" | ternary "" (printf "--host=%s" .host))) }}
 {{- $resource := compact (list (print .resource (empty .prefix | ternary "" "s")) .name .prefix) }}
 {{- range join "," .operations | splitList "," }}
 {{- $operations := snakecase (trim .) }}
