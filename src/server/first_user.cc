@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "access/authorizer.h"
 #include "admin/lockout.h"
 #include "base/log.h"
 #include "metadata/state/access/access.h"
@@ -28,9 +29,9 @@ void FirstUser::make() {
   if (begun_ || view->level() < kUsersLevel) return;
   begun_ = true;
   if (has_users && only_first) return;  // decided once: deleting the last user must not bring this one back
-  metadata_.propose(command_, [this](const Result<metadata::Applied>& applied) {
+  metadata_.propose(command_, [this, only_first](const Result<metadata::Applied>& applied) {
     const Status outcome = metadata::outcome_of(applied);
-    if (outcome && command_.set_user().must() != metadata::SetUser::BE_FIRST) return remove_denials();
+    if (outcome && !only_first) return remove_denials();
     finish(outcome);
   });
 }
@@ -39,9 +40,8 @@ void FirstUser::remove_denials() {
   const metadata::Command removal = admin::end_lockout(*metadata_.view(), command_.set_user().name());
   if (!removal.has_change_rights()) return finish({});
   for (const metadata::Right& denial : removal.change_rights().remove()) {
-    const bool denies_all = static_cast<metadata::Operation>(denial.operation()) == metadata::Operation::kAll;
-    log::warn("--reset-admin removes the DENY of `{} cluster` for user {} from host {}", denies_all ? "all" : "alter",
-              denial.user(), denial.host());
+    log::warn("--reset-admin removes the DENY of `{} cluster` for user {} from host {}",
+              access::word_for(static_cast<metadata::Operation>(denial.operation())), denial.user(), denial.host());
   }
   metadata_.propose(removal,
                     [this](const Result<metadata::Applied>& applied) { finish(metadata::outcome_of(applied)); });
