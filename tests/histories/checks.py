@@ -67,6 +67,23 @@ def reordered_records(history: History) -> Iterator[str]:
                 latest[session_of(send)] = send["line"]
 
 
+def overtaken_records(history: History) -> Iterator[str]:
+    """A success confirms the producer's earlier records in that partition, except those that it had reported as failed by then."""
+    found = {read["id"] for log in history.log_for("uncommitted").values() for read in log.values()}
+    failed = {error["id"]: error["line"] for error in history.named["error"] if "id" in error}
+    missing: dict[tuple[tuple[str, str, int], Partition], list[Event]] = defaultdict(list)
+    for send in history.sends.values():
+        if send["id"] not in found and partition_of(send) != TABLE and not send.get("transaction"):
+            missing[session_of(send), partition_of(send)].append(send)
+    for sent in history.named["sent"]:
+        later = history.sends[sent["id"]]
+        earlier = missing[session_of(later), partition_of(later)]
+        while earlier and earlier[0]["line"] < later["line"]:
+            name = earlier.pop(0)["id"]
+            if name not in failed or failed[name] > sent["line"]:
+                yield f"{who(sent)} has written {sent['id']}, which confirms {name}, but the log lacks that"
+
+
 def aborted_reads(history: History) -> Iterator[str]:
     """A committed reader gets a record of a transaction only after its producer has asked to commit."""
     commits = history.lines_by_transaction("commit")
@@ -194,5 +211,5 @@ def forbidden_errors(history: History) -> Iterator[str]:
 
 WITHOUT_FINAL_LOGS = (misplaced_records, torn_records, aborted_reads, repeated_records, offsets_that_go_back, redelivered_records,
                       forbidden_errors)
-CHECKS = (*WITHOUT_FINAL_LOGS, lost_records, reordered_records, torn_transactions, skipped_records, wrong_copies, wrong_table,
-          undelivered_records)
+CHECKS = (*WITHOUT_FINAL_LOGS, lost_records, reordered_records, overtaken_records, torn_transactions, skipped_records, wrong_copies,
+          wrong_table, undelivered_records)

@@ -73,6 +73,8 @@ def right_history():
     script.transact("failed", "commit")
     script.hidden = {record["id"] for record in script.stored if record["key"] in ("aborted", "failed")}
     script.log("transactor", "error", text="Timed out")
+    for name in ("quiet-a", "quiet-b"):
+        script.write("quiet", EVENTS[0], name)
     for role in WRITERS:
         script.log(role, "stopped")
     for partition in (*EVENTS, TABLE):
@@ -144,6 +146,41 @@ class Corruptions(unittest.TestCase):
         self.drop(event="read", id="third")
         self.expect(checks.lost_records, "has written third")
 
+    def test_a_record_without_an_offset_is_stored_twice(self):
+        self.change({"offset": None}, event="sent", id="quiet-a")
+        self.add_read("quiet-a", role="final-uncommitted", offset=99)
+        self.expect(checks.misplaced_records, "quiet-a at events/0 offset 99; it is also at offset 7")
+
+    def test_a_record_without_an_offset_is_stored_behind_the_one_that_confirmed_it(self):
+        self.change({"offset": None}, event="sent", id="quiet-a")
+        self.change({"offset": 99}, event="read", id="quiet-a")
+        self.expect(checks.reordered_records, "quiet sent events/0 offset 99 before")
+
+    def test_a_later_success_confirms_a_record_that_is_not_stored(self):
+        self.change({"offset": None}, event="sent", id="quiet-a")
+        self.drop(event="read", id="quiet-a")
+        self.expect(checks.overtaken_records, "quiet-b, which confirms quiet-a")
+        self.drop(event="sent", id="quiet-a")
+        self.expect(checks.overtaken_records, "quiet-b, which confirms quiet-a")
+
+    def test_a_failure_excuses_a_missing_record_only_before_the_later_success(self):
+        self.drop(event="read", id="quiet-a")
+        self.change({"event": "error", "text": "Timed out"}, event="sent", id="quiet-a")
+        self.assertEqual(self.violations(checks.overtaken_records), [])
+        self.events.sort(key=lambda event: event["event"] == "error")
+        self.expect(checks.overtaken_records, "quiet-b, which confirms quiet-a")
+
+    def test_a_success_confirms_nothing_of_another_producer_or_partition_or_of_a_transaction(self):
+        for changes in ({"session": 1}, {"partition": 1}, {"transaction": "aborted"}):
+            self.events = right_history()
+            self.drop(event="read", id="quiet-a")
+            self.change(changes, event="send", id="quiet-a")
+            self.assertEqual(self.violations(checks.overtaken_records), [])
+
+    def test_a_quiet_producer_writes_only_before_the_faults_end(self):
+        self.events.sort(key=lambda event: (event["role"], event["event"]) != ("quiet", "send"))
+        self.expect(progress.unbroken_silences, "java quiet has not written")
+
     def test_a_transaction_that_was_read_is_aborted_later(self):
         self.drop(role="final-committed", key="unknown")
         self.expect(checks.lost_records, "committed had events/0 offset 5")
@@ -187,7 +224,7 @@ class Corruptions(unittest.TestCase):
 
     def test_a_reader_goes_back(self):
         self.add_read("third")
-        self.expect(checks.repeated_records, "uncommitted got events/0 offset 2 after offset 7")
+        self.expect(checks.repeated_records, "uncommitted got events/0 offset 2 after offset 9")
 
     def test_a_reader_gets_a_record_twice_in_a_row(self):
         self.add_read("end")
@@ -208,7 +245,7 @@ class Corruptions(unittest.TestCase):
         for role in MEMBERS:
             self.events.append(self.find(role=role, event="assigned", session=1)[0])
             self.add_read("third", role=role, session=1)
-            self.expect(checks.offsets_that_go_back, f"{role} got events/0 offset 2, although its group had committed 8")
+            self.expect(checks.offsets_that_go_back, f"{role} got events/0 offset 2, although its group had committed 10")
 
     def test_a_record_is_copied_twice_and_another_never(self):
         self.change({"source": [0, 0]}, event="send", id="copy-large")

@@ -14,7 +14,7 @@ EVENTS = [("events", 0), ("events", 1), ("events", 2)]
 TABLE, COPIES = ("table", 0), ("copies", 0)
 PARTITIONS = [*EVENTS, TABLE, COPIES]
 
-WRITERS = ("producer", "transactor")
+WRITERS = ("producer", "quiet", "transactor")
 READERS = ("committed", "uncommitted", "rereader")
 MEMBERS = ("classic", "consumer", "copier")
 ROLES = (*WRITERS, *READERS, *MEMBERS, "share")

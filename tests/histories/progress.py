@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from history import EVENTS, FINAL_READERS, PARTITIONS, ROLES, TABLE, WRITERS, History, partition_of, sees_aborted, session_of
 
 LARGE_BYTES = 512 * 1024
-SUCCESS = {"producer": "sent", "transactor": "committed", "classic": "committed", "consumer": "committed", "copier": "committed",
-           "share": "accepted"}  # for all other roles: "read"
+SUCCESS = {"producer": "sent", "quiet": "sent", "transactor": "committed", "classic": "committed", "consumer": "committed",
+           "copier": "committed", "share": "accepted"}  # for all other roles: "read"
 
 
 def idle_since(history: History, line: int) -> Iterator[str]:
@@ -29,6 +29,13 @@ def idle_roles(history: History) -> Iterator[str]:
 def stalled_roles(history: History) -> Iterator[str]:
     """Each role works again on the healed cluster, so each member of each group gets records."""
     return idle_since(history, history.named["healed"][0]["line"])
+
+
+def unbroken_silences(history: History) -> Iterator[str]:
+    """A quiet producer of each client writes again to the partition that it has left alone during the faults."""
+    stored = (history.sends[sent["id"]] for sent in history.named["sent"] if sent["role"] == "quiet")
+    back = {send["client"] for send in stored if partition_of(send) == EVENTS[0] and send["line"] > history.named["healed"][0]["line"]}
+    yield from (f"{client} quiet has not written to events/0 after the faults" for client in history.clients if client not in back)
 
 
 def nothing_evicted(history: History) -> Iterator[str]:

@@ -156,7 +156,7 @@ class Run:
         with contextlib.suppress(Stalled):
             self.wait_for("all roles work, and eviction has begun", progress.idle_roles, progress.nothing_evicted)
             self.make_faults()
-            self.wait_for("all roles work again", progress.stalled_roles)
+            self.wait_for("all roles work again", progress.stalled_roles, progress.unbroken_silences)
             self.tell("finish")
             self.wait_for("the writers have stopped", progress.running_writers)
             self.write_ends(*EVENTS, TABLE)

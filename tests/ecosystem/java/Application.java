@@ -51,7 +51,9 @@ public class Application {
     }
   }
 
-  void log(Throwable error) { log("error", "text", error + (error.getCause() == null ? "" : ": " + error.getCause())); }
+  static String text(Throwable error) { return error + (error.getCause() == null ? "" : ": " + error.getCause()); }
+
+  void log(Throwable error) { log("error", "text", text(error)); }
 
   boolean lasts(int seconds) { return !phase.equals("faults") || System.nanoTime() - began < seconds * 1_000_000_000L; }
 
@@ -73,6 +75,7 @@ public class Application {
     var own = transactional ? settings("transactional.id", CLIENT + "-" + role, "transaction.timeout.ms", 20_000,
                                        "max.block.ms", 15_000, "delivery.timeout.ms", 15_000)
                             : settings("delivery.timeout.ms", 300_000);
+    if (role.equals("quiet")) own.put("metadata.max.age.ms", 200);  // no call of a producer forces a request
     var producer = new KafkaProducer<>(own, new StringSerializer(), new ByteArraySerializer());
     closing.push(() -> producer.close(Duration.ZERO));
     if (transactional) producer.initTransactions();
@@ -89,8 +92,8 @@ public class Application {
     log("send", "id", id, "topic", topic, "partition", partition, "key", key, "size", size, "crc", crc(value),
         "transaction", transaction, "source", source);
     producer.send(record, (stored, error) -> {
-      if (error != null) log(error);
-      else log("sent", "id", id, "offset", stored.offset());
+      if (error != null) log("error", "id", id, "text", text(error));
+      else log("sent", "id", id, "offset", stored.hasOffset() ? stored.offset() : null);
     });
   }
 
@@ -152,6 +155,21 @@ public class Application {
       if (turn % 4 == 0) producer.flush();  // also after the first batches, which later ones could overtake at a new leader
     }
     producer.flush();
+  }
+
+  void produceRarely() throws InterruptedException {
+    var producer = producer(false);
+    for (int turn = 0; !phase.equals("finish"); turn++) {
+      String beganIn = phase;
+      for (int batch = 0; batch < (turn == 0 ? 1 : 3); batch++) {
+        for (int partition = beganIn.equals("faults") ? 1 : 0; partition < PARTITIONS.get("events"); partition++) {
+          send(producer, "events", partition, null, 100, null, null);
+        }
+        Thread.sleep(400);
+      }
+      producer.flush();
+      for (int tenths = 40 << turn % 3; tenths > 0 && List.of(beganIn, "faults").contains(phase); tenths--) Thread.sleep(100);
+    }
   }
 
   void transact() throws InterruptedException {
@@ -245,6 +263,7 @@ public class Application {
     try {
       switch (role) {
         case "producer" -> produce();
+        case "quiet" -> produceRarely();
         case "transactor" -> transact();
         case "classic", "consumer" -> consume();
         case "copier" -> copy();
@@ -267,7 +286,7 @@ public class Application {
   static void runSessions(String role) {
     try {
       int number = 0;
-      for (; !(phase.equals("finish") && List.of("producer", "transactor").contains(role)); number++) {
+      for (; !(phase.equals("finish") && List.of("producer", "quiet", "transactor").contains(role)); number++) {
         new Application(role, number).run();
         Thread.sleep(500);
       }

@@ -53,7 +53,7 @@ class Session:
         value = None if size is None else (name.encode() * size)[:size]
 
         def report(error, message):
-            self.log("error", text=str(error)) if error else self.log("sent", id=name, offset=message.offset())
+            self.log("error", id=name, text=str(error)) if error else self.log("sent", id=name, offset=message.offset())
 
         self.log("send", id=name, topic=topic, partition=partition, key=key, size=size, crc=crc(value), **fields)
         producer.produce(topic, value, key, partition, report, headers={"id": name})
@@ -122,6 +122,22 @@ def produce(session):
         time.sleep(0.25)
         flush(producer, 300) if turn % 4 == 3 else producer.poll(0)
     flush(producer, 300)
+
+
+def produce_rarely(session):
+    producer = session.producer(transactional=False)
+    for turn in itertools.takewhile(lambda _: phase != "finish", itertools.count()):
+        began_in = phase
+        for _ in range(3 if turn else 1):
+            for partition in range(1 if began_in == "faults" else 0, PARTITIONS["events"]):
+                session.send(producer, "events", partition)
+            time.sleep(0.3)
+            with contextlib.suppress(KafkaException):  # the response may wait behind that to a batch
+                producer.list_topics("events", timeout=0.2)
+        flush(producer, 300)
+        end = time.monotonic() + (4 << turn % 3)
+        while time.monotonic() < end and phase in (began_in, "faults"):
+            producer.poll(0.1)
 
 
 def transact(session):
@@ -200,13 +216,14 @@ def share(session):
             session.log("error", text=str(error)) if error else session.log("accepted", partition=place.partition, offsets=offsets)
 
 
-ROLES = {"producer": produce, "transactor": transact, "classic": consume, "consumer": consume, "copier": copy, "share": share}
+ROLES = {"producer": produce, "quiet": produce_rarely, "transactor": transact, "classic": consume, "consumer": consume, "copier": copy,
+         "share": share}
 
 
 def run(role):
     for number in itertools.count(int(os.environ["FIRST_SESSION"])):
         session = Session(role, number)
-        if role in ("producer", "transactor") and phase == "finish":
+        if role in ("producer", "quiet", "transactor") and phase == "finish":
             return session.log("stopped")
         session.log("open")
         try:

@@ -128,7 +128,12 @@ func (s *session) send(topic string, partition int32, key []byte, size int, more
 	maps.Copy(all, more)
 	s.log("send", all)
 	s.client.Produce(background, record, func(stored *kgo.Record, err error) {
-		if !s.failed(err) {
+		switch {
+		case err != nil:
+			s.log("error", fields{"id": id, "text": err.Error()})
+		case stored.Offset < 0:
+			s.log("sent", fields{"id": id, "offset": nil})
+		default:
 			s.log("sent", fields{"id": id, "offset": stored.Offset})
 		}
 	})
@@ -190,6 +195,28 @@ func (s *session) produce() error {
 		}
 	}
 	return s.client.Flush(background)
+}
+
+func (s *session) produceRarely() error {
+	s.open()
+	for turn, batches := 0, 1; phase.Load() != "finish"; turn, batches = turn+1, 3 {
+		beganIn := phase.Load()
+		for range batches {
+			for partition := range partitions["events"] {
+				if partition > 0 || beganIn != "faults" {
+					s.send("events", partition, nil, 100, nil)
+				}
+			}
+			time.Sleep(200 * time.Millisecond)
+			s.client.ForceMetadataRefresh()
+			time.Sleep(200 * time.Millisecond)
+		}
+		s.failed(s.client.Flush(background))
+		for tenths := 40 << (turn % 3); tenths > 0 && (phase.Load() == beganIn || phase.Load() == "faults"); tenths-- {
+			time.Sleep(100 * time.Millisecond)
+		}
+	}
+	return nil
 }
 
 // Flushes, and ends the transaction with `end`.
@@ -320,7 +347,7 @@ func (s *session) share() error {
 	return nil
 }
 
-var roles = map[string]func(*session) error{"producer": (*session).produce, "transactor": (*session).transact,
+var roles = map[string]func(*session) error{"producer": (*session).produce, "quiet": (*session).produceRarely, "transactor": (*session).transact,
 	"classic": (*session).consume, "consumer": (*session).consume, "copier": (*session).copy, "share": (*session).share}
 
 func run(role string) {
@@ -330,7 +357,7 @@ func run(role string) {
 	}
 	for number := 0; ; number++ {
 		s := &session{role: role, number: number, began: time.Now()}
-		if phase.Load() == "finish" && (role == "producer" || role == "transactor") {
+		if phase.Load() == "finish" && (role == "producer" || role == "quiet" || role == "transactor") {
 			s.log("stopped", nil)
 			return
 		}
