@@ -46,18 +46,19 @@ io::Flow<Status> SegmentCopier::copy() {
   const auto whole = co_await io::completion<Result<bool>>([&](auto done) {
     context_.replicas.seal_at(sealed.key, sealed.base, sealed.end, options_.next_epoch, std::move(done));
   });
+  Offset kept_end = sealed.end;
   if (!whole) {
     WALRUS_CO_TRY(co_await await_intact_source(context_, options_));
     WALRUS_CO_TRY(co_await quarantine_own());
   } else if (*whole) {
     left_over_ = true;
   } else if (const auto segment = own()) {
-    left_over_ = (*segment)->end() > sealed.base || !(*segment)->status();
+    kept_end = (*segment)->end();
+    left_over_ = kept_end > sealed.base || !(*segment)->status();
   }
   if (!whole || !*whole) WALRUS_CO_TRY(co_await fill());
   for (;;) {
-    SegmentVerifier verifier(context_.loop, context_.store, disk_class(), sealed);
-    const Status verified = co_await verifier.verify();
+    const Status verified = co_await verify(kept_end);
     if (verified) break;
     // A bad sector in a replica that was here before would fail every later attempt, too.
     const Error& error = verified.error();
@@ -78,6 +79,16 @@ io::Flow<Status> SegmentCopier::copy() {
   }
   if (const auto segment = own()) (*segment)->seal();
   co_return Status();
+}
+
+io::Flow<Status> SegmentCopier::verify(Offset kept_end) {
+  const SealedSegment& sealed = options_.segment;
+  const storage::Segment* const replica = context_.store.find(sealed.key);
+  const bool has_sealed_hash = replica != nullptr && replica->status() && replica->durable_end() == sealed.end &&
+                               sealed.hash != 0 && replica->hash() == sealed.hash;
+  SegmentVerifier verifier(context_.loop, context_.store, disk_class(), sealed);
+  if (options_.verifies_all || !left_over_ || !has_sealed_hash) co_return co_await verifier.verify();
+  co_return co_await verifier.verify_from(kept_end);
 }
 
 Result<storage::Segment*> SegmentCopier::own() {

@@ -2,9 +2,9 @@
 // replica that lacks the last ones.
 //
 // Happy path: records past the end are cut. The missing ones are fetched from the first source in chunks, as fast
-// as the disks' schedulers allow, appended and made durable. Then the whole replica is read back from disk and its hash
-// compared with the sealed one. Only after that `done` runs without an error. Nothing is fetched if this node has all
-// records already.
+// as the disks' schedulers allow, appended and made durable. Then they are read back, and the replica's hash is
+// compared with the sealed one. Only after that `done` runs without an error. Records that were here before are left to
+// the scrub, like those of any follower, unless CopyOptions::verifies_all is set.
 //
 // Failure: if a source does not respond or sends damaged batches, the next one is asked. If this node's replica is
 // damaged or has another hash, it is moved into the quarantine, and the copier starts again with the next source.
@@ -33,6 +33,7 @@ struct CopyOptions {
   std::uint64_t version = 0;    ///< of the metadata that names the sources
   bool of_compaction = false;   ///< the segment comes from compaction, and is about to replace larger ones
   bool replaces_own = false;    ///< the replica here is damaged; it stays unless the bucket has the whole segment
+  bool verifies_all = true;     ///< records that were here before are read, too
   /// Reads about limits::kRepairChunkBytes of a segment that has no intact holder. Not set if the segment has an intact
   /// holder, or is not in the bucket.
   std::function<void(Offset from, storage::BatchesDone)> read_bucket = {};
@@ -61,6 +62,8 @@ class SegmentCopier {
   io::Flow<Status> copy();
   /// Afterwards this node's replica reaches the end, durably.
   io::Flow<Status> fill();
+  /// `kept_end` is where this node's replica ended before the copy.
+  io::Flow<Status> verify(Offset kept_end);
   /// Asks the current source for one chunk. Fails only if the copy cannot go on.
   io::Flow<Status> fetch(Offset from);
   io::Flow<Result<storage::Batches>> read_bucket(Offset from);

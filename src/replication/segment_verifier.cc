@@ -13,9 +13,14 @@ io::Flow<Status> SegmentVerifier::verify_stored() {
 }
 
 io::Flow<Status> SegmentVerifier::verify_stored_from(Offset from) {
+  purpose_.uncached = true;
+  return verify_from(from);
+}
+
+io::Flow<Status> SegmentVerifier::verify_from(Offset from) {
   partial_ = true;
   next_ = from;
-  return verify_stored();
+  return verify();
 }
 
 io::Flow<Status> SegmentVerifier::verify() {

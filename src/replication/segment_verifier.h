@@ -33,6 +33,8 @@ class SegmentVerifier {
 
   // After an error, another call continues where the failed one stopped.
   io::Flow<Status> verify();
+  /// As verify(), for the batches from this offset on, without the hash.
+  io::Flow<Status> verify_from(Offset from);
   /// Reads past all caches, and builds index().
   io::Flow<Status> verify_stored();
   /// As verify_stored(), for the batches from this offset on, without the hash and the index.

@@ -24,6 +24,13 @@ constexpr std::size_t kSmallCopiesInFlight = 128;
 constexpr auto kRebalanceInterval = std::chrono::seconds(5);
 /// The pause after a move, in which the controller drops the surplus replica.
 constexpr auto kRebalancePause = std::chrono::milliseconds(250);
+
+/// Whether one more holder lets another copy be deleted, or takes the place of one that was.
+bool may_replace_another(const metadata::View& view, const metadata::PartitionInfo& partition,
+                         const metadata::SegmentInfo& segment) {
+  return segment.replicas.size() >= partition.topic->replicas_wanted || segment.cleaned() || segment.discarded != 0 ||
+         !std::ranges::all_of(segment.replicas, [&](NodeId holder) { return view.stays(holder); });
+}
 }  // namespace
 
 Repair::Repair(Shard shard, RepairOptions options, RepairCounters& counters)
@@ -198,6 +205,7 @@ void Repair::copy(const metadata::View& view, const metadata::PartitionInfo& par
       shard_.read_bucket(*kept, segment, from, std::move(done));
     };
   }
+  const bool verifies_all = sources.empty() || damaged_.contains(key) || may_replace_another(view, partition, segment);
   auto copier = std::make_shared<replication::SegmentCopier>(
       replication::SegmentCopier::Context{
           .loop = shard_.loop, .transport = shard_.transport, .store = shard_.store, .replicas = shard_.replicas},
@@ -207,6 +215,7 @@ void Repair::copy(const metadata::View& view, const metadata::PartitionInfo& par
                                .version = view.version(),
                                .of_compaction = &segment == partition.cleaning->staged(),
                                .replaces_own = segment.has_replica(options_.self),
+                               .verifies_all = verifies_all,
                                .read_bucket = std::move(read_bucket)},
       [this, key](const Status& status) { on_copied(key, status); });
   running_[key] = copier;
