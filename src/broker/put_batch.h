@@ -24,6 +24,7 @@ struct PutBatch {
   std::vector<Waiter> waiters;                         ///< one for each record, or one for all; empty if `done` is set
   std::move_only_function<void(Result<Offset>)> done;  ///< of a finished batch
   std::optional<std::weak_ptr<const void>> client;
+  io::Duration timeout = {};
   io::TimePoint deadline = {};
   std::uint64_t number = 0;  ///< in the order of arrival at its queue
   bool sent = false;         ///< was sent at least once
@@ -37,6 +38,7 @@ struct PutBatch {
   io::TimePoint outcome_deadline = {};
   std::shared_ptr<CompressionJob> compression;  ///< null if the batch is stored as it came
 
+  bool has_waited_long(io::TimePoint now) const { return deadline - timeout + limits::kLeaderWaitTimeout <= now; }
   bool compressing() const { return compression && !compression->outcome(); }
   /// The size before compression, which is what rate limits and metrics count.
   std::size_t received_bytes() const { return compression ? compression->original_bytes() : bytes->size(); }

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "producers/kafka_producer_ids.h"
@@ -37,7 +36,7 @@ PutQueue::PutQueue(const QueueContext& context, std::string partition)
       }) {}
 
 void PutQueue::add(std::string_view value, Waiter waiter) {
-  if (!open_batch_) open_batch_ = fresh_batch();
+  if (!open_batch_) open_batch_ = fresh_batch(limits::kLeaderWaitTimeout);
   open_.add(value, context_.loop.wall_ms());
   open_batch_->waiters.push_back(std::move(waiter));
   if (open_.bytes() >= throttle_.batch_bytes() || open_.records() >= segment_entries_) close_open_batch();
@@ -45,7 +44,7 @@ void PutQueue::add(std::string_view value, Waiter waiter) {
 
 void PutQueue::add(FinishedBatch finished) {
   if (open_batch_) close_open_batch();
-  PutBatchPtr batch = fresh_batch();
+  PutBatchPtr batch = fresh_batch(finished.timeout);
   *batch->bytes = std::move(finished.bytes);
   batch->conditions = finished.conditions;
   if (finished.waiter.sink) batch->waiters.push_back(std::move(finished.waiter));
@@ -57,9 +56,10 @@ void PutQueue::add(FinishedBatch finished) {
   make_ready(std::move(batch));
 }
 
-PutBatchPtr PutQueue::fresh_batch() {
+PutBatchPtr PutQueue::fresh_batch(io::Duration timeout) {
   PutBatchPtr batch = context_.put_batches.take();
-  batch->deadline = context_.loop.turn_time() + limits::kLeaderWaitTimeout;
+  batch->timeout = timeout;
+  batch->deadline = context_.loop.turn_time() + timeout;
   return batch;
 }
 
@@ -76,7 +76,7 @@ void PutQueue::make_ready(PutBatchPtr batch) {
 }
 
 bool PutQueue::compression_lags() {
-  return ready_.front()->compressing() && ready_.front()->deadline <= context_.loop.turn_time();
+  return ready_.front()->compressing() && ready_.front()->has_waited_long(context_.loop.turn_time());
 }
 
 void PutQueue::compress_ahead(const metadata::TopicInfo& topic) {
@@ -184,12 +184,17 @@ void PutQueue::send(const metadata::PartitionInfo& partition, PutBatchPtr batch)
   throttle_.charge(batch->sent_bytes);
   // So far the batch has waited for the throttle or the compressor, not for a leader: the deadline starts again.
   if (!std::exchange(batch->sent, true) && (throttle_.has_limit() || batch->compression)) {
-    batch->deadline = std::max(batch->deadline, context_.loop.turn_time() + limits::kLeaderWaitTimeout);
+    batch->deadline = std::max(batch->deadline, context_.loop.turn_time() + batch->timeout);
   }
   const leader::StreamPosition position = next_;
   ++next_.sequence;
   if (batch->conditions.outcome_wait > io::Duration(0)) {
     ++awaiting_outcome_;
+    // The wait for a leader and the wait for the outcome share the batch's timeout.
+    const io::Duration waited = context_.loop.turn_time() - (batch->deadline - batch->timeout);
+    if (batch->conditions.outcome_wait <= batch->timeout && waited > limits::kQuorumTimeout) {
+      batch->conditions.outcome_wait = std::max<io::Duration>(batch->timeout - waited, limits::kQuorumTimeout);
+    }
     batch->outcome_deadline = context_.loop.turn_time() + batch->conditions.outcome_wait;
     if (!context_.leader.local(partition)) {
       batch->sent_to = {partition.id, partition.last().leader, partition.last().epoch, position};
@@ -304,27 +309,21 @@ void PutQueue::send_refused_again() {
 void PutQueue::drop_expired() {
   if (waits_for_this_node()) return;
   const io::TimePoint now = context_.loop.now();
-  if (now < stored_at_ + limits::kLeaderWaitTimeout) return;
-  std::set<ProducerId> unordered;
-  const auto expire = [&](PutBatch& batch) {
-    give_up(batch, no_leader_in_time());
-    const std::optional<ProducerStamp>& producer = batch.conditions.producer;
-    if (producer && producers::is_kafka_producer(producer->id)) unordered.insert(producer->id);
-  };
-  // A leader that does not know the producer would accept a later batch as its first, and then always reject this one.
-  const auto follows_expired = [&](const PutBatchPtr& batch) {
-    return batch->conditions.producer && unordered.contains(batch->conditions.producer->id);
+  if (now < stored_at_ + limits::kQuorumTimeout) return;
+  if (open_batch_ && open_batch_->deadline <= now) close_open_batch();
+  const auto is_expired = [&](const PutBatchPtr& batch) {
+    if (now < stored_at_ + std::min<io::Duration>(batch->timeout, limits::kLeaderWaitTimeout)) return false;
+    // A client that has closed its connection sends the batch again on another one.
+    return batch->deadline <= now || (batch->has_waited_long(now) && batch->abandoned());
   };
   for (PutBatchPtr& batch : std::exchange(refused_, {})) {
-    if (batch->deadline <= now || follows_expired(batch)) {
-      expire(*batch);
+    if (is_expired(batch)) {
+      give_up(*batch, no_leader_in_time());
     } else {
       refused_.push_back(std::move(batch));
     }
   }
-  for (const PutBatchPtr& batch : ready_.take_expired(now)) expire(*batch);
-  if (unordered.empty()) return;
-  for (const PutBatchPtr& batch : ready_.take_if(follows_expired)) expire(*batch);
+  for (const PutBatchPtr& batch : ready_.take_if(is_expired)) give_up(*batch, no_leader_in_time());
 }
 
 void PutQueue::on_change() {

@@ -48,7 +48,7 @@ class PutQueue : public PartitionQueue, public std::enable_shared_from_this<PutQ
  private:
   void close_open_batch();
   /// An empty batch whose clients wait from now on.
-  PutBatchPtr fresh_batch();
+  PutBatchPtr fresh_batch(io::Duration timeout);
   void make_ready(PutBatchPtr batch);
   void start_stream();
   void compress_ahead(const metadata::TopicInfo& topic);

@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "base/counters.h"
+#include "base/limits.h"
 #include "cursors/group_call.h"
 #include "cursors/requester.h"
 #include "leader/append_conditions.h"
@@ -45,11 +46,12 @@ struct FinishedBatch {
   /// Either `waiter` or `done` gets the offset of the first record.
   Waiter waiter = {};
   std::move_only_function<void(Result<Offset>)> done = {};
-  /// When `client` expires, the batch is dropped if it still waits for the topic's rate limit.
+  /// When `client` expires, the batch is dropped if it still waits for the topic's rate limit or for a leader.
   std::optional<std::weak_ptr<const void>> client = {};
   bool needs_min_insync = true;         ///< refused while the partition has fewer replicas than its min.insync.replicas
   PartitionId partition = {};           ///< kTopicNotFound if the partition was re-created since; none: any
   std::optional<FrontEnd> source = {};  ///< whose traffic it counts as; none for the node's own writes
+  io::Duration timeout = limits::kLeaderWaitTimeout;  ///< how long it waits for a leader that stores it
 };
 
 struct Fetched {

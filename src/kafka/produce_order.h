@@ -2,15 +2,11 @@
 // connections do not wait. The connection's limit of requests in flight bounds the queue. Loop thread only.
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <list>
-#include <map>
 #include <utility>
 
-#include "base/ids.h"
-#include "io/loop.h"
-#include "kafka/pending_retries.h"
+#include "kafka/unwritten_batches.h"
 
 namespace walrus::kafka {
 
@@ -37,27 +33,10 @@ class ProduceOrder {
     running_ = false;
   }
 
-  /// To be called for each batch of a producer. True if the producer's first batch for the partition came a moment ago
-  /// and is not written. A leader that does not know the producer would mistake this batch for its first. A batch with
-  /// sequence 0 is noted as a first batch.
-  bool awaits_first(PartitionId partition, std::int64_t producer, std::int32_t sequence, io::TimePoint now) {
-    if (now >= unwritten_until_) unwritten_.clear();  // these batches were resent on another connection
-    if (sequence != 0) return unwritten_.contains(partition) && unwritten_.at(partition) == producer;
-    unwritten_[partition] = producer;
-    unwritten_until_ = now + kPipelineTime;
-    return false;
-  }
-  void note_written(PartitionId partition) { unwritten_.erase(partition); }
-
-  PendingRetries& retries() { return retries_; }
+  UnwrittenBatches& unwritten() { return unwritten_; }
 
  private:
-  /// Within this time a client learns that its batch was refused, and stops sending the batches that follow it.
-  static constexpr auto kPipelineTime = std::chrono::seconds(30);
-
-  std::map<PartitionId, std::int64_t> unwritten_;  // the producer whose first batch is not written yet
-  io::TimePoint unwritten_until_{};
-  PendingRetries retries_;
+  UnwrittenBatches unwritten_;
   std::list<Turn> waiting_;
   bool busy_ = false;
   bool running_ = false;

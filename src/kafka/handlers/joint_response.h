@@ -70,8 +70,8 @@ Response outline_response(const Request& request) {
   return response;
 }
 
-/// Calls `visit(found topic, partition request, partition response)` for each partition. `by_id`: the request names
-/// topics by id. REQUIRES: the response was made by outline_response().
+/// Calls `visit(found topic, partition request, partition response[, topic request])` for each partition. `by_id`: the
+/// request names topics by id. REQUIRES: the response was made by outline_response().
 template <class Request, class Response>
 void each_partition(const Caller& caller, metadata::Operation operation, const metadata::View& view, bool by_id,
                     const Request& request, Response& response, auto visit) {
@@ -80,7 +80,12 @@ void each_partition(const Caller& caller, metadata::Operation operation, const m
     const FoundTopic found =
         find_topic(caller, operation, view, topic_request.name, by_id ? std::optional(topic_request.id) : std::nullopt);
     for (std::size_t i = 0; i < topic_request.partitions.size(); ++i) {
-      visit(found, topic_request.partitions[i], response.topics[topic].partitions[i]);
+      auto& partition_response = response.topics[topic].partitions[i];
+      if constexpr (requires { visit(found, topic_request.partitions[i], partition_response, topic_request); }) {
+        visit(found, topic_request.partitions[i], partition_response, topic_request);
+      } else {
+        visit(found, topic_request.partitions[i], partition_response);
+      }
     }
   }
 }

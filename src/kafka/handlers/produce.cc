@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <limits>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,6 +15,7 @@
 #include "base/refusal_log.h"
 #include "broker/batch_writer.h"
 #include "kafka/handlers/joint_response.h"
+#include "kafka/handlers/produce_batch.h"
 #include "kafka/handlers/transactions.h"
 #include "kafka/partitions.h"
 #include "kafka/slow_lane.h"
@@ -38,54 +38,6 @@ constexpr std::uint64_t kMinCheckBytes = 64 * limits::kKiB;
 /// Max record errors in one response. A few compressed bytes can contain many invalid records.
 constexpr std::size_t kMaxRecordErrors = 10'000;
 
-/// write_error() with the codes that are specific to record batches.
-KafkaError batch_error(ErrorCode code) {
-  if (code == ErrorCode::kInvalidArgument) return KafkaError::kInvalidRecord;
-  if (code == ErrorCode::kUnsupported) return KafkaError::kUnsupportedCompressionType;
-  return write_error(code);
-}
-
-/// Clients resend a batch after CORRUPT_MESSAGE. That helps when its checksum is wrong, not when it is malformed.
-KafkaError check_error(ErrorCode code, std::string_view records) {
-  if (code != ErrorCode::kCorrupt) return batch_error(code);
-  const auto header = storage::parse_batch_header(records);
-  const bool damaged = header && header->size == records.size() && !storage::check_batch(records);
-  return damaged ? KafkaError::kCorruptMessage : KafkaError::kInvalidRecord;
-}
-
-/// Whether Kafka tells the log start offset with this refusal: only for one whole batch with the right checksum.
-bool has_start_offset(KafkaError error, std::string_view records) {
-  return error != KafkaError::kCorruptMessage && storage::has_stated_length(records);
-}
-
-/// Why a batch cannot join its transaction. It was not written, so the client may retry after any transient error.
-KafkaError admission_error(ErrorCode code, std::int16_t version) {
-  constexpr std::int16_t kAbortableSince = 11;
-  switch (code) {
-    case ErrorCode::kUnknownProducer:
-      return KafkaError::kInvalidProducerIdMapping;
-    case ErrorCode::kInvalidTransactionState:
-      return version >= kAbortableSince ? KafkaError::kTransactionAbortable : KafkaError::kInvalidTxnState;
-    case ErrorCode::kProducerFenced:
-    case ErrorCode::kTopicNotFound:
-    case ErrorCode::kRefused:
-      return write_error(code);
-    default:
-      return KafkaError::kNotEnoughReplicas;
-  }
-}
-
-storage::BatchRules rules_of(const metadata::TopicInfo& topic, std::int64_t now_ms) {
-  const metadata::EffectiveConfigs& configs = topic.effective;
-  const std::int64_t after_ms = std::min(configs.timestamp_after_ms, std::numeric_limits<std::int64_t>::max() - now_ms);
-  storage::BatchRules rules{.needs_keys = topic.options.compacted,
-                            .latest_ms = now_ms + after_ms,
-                            .max_compressed_record_bytes = configs.max_decompressed_bytes};
-  if (configs.timestamp_before_ms) rules.earliest_ms = now_ms - *configs.timestamp_before_ms;
-  if (topic.options.log_append_time) rules.append_time_ms = now_ms;
-  return rules;
-}
-
 /// A Produce in flight: its batches are validated, join their transaction if they have one, and are written.
 class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
  public:
@@ -102,14 +54,20 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
 
   ProduceResponse response;
 
-  void add(ProduceResponse::Partition& partition_response, metadata::PartitionPtr partition,
-           const storage::BatchRules& rules, std::string_view records) {
-    parts_.push_back(
-        {.response = &partition_response, .partition = std::move(partition), .rules = rules, .records = records});
+  /// Where the outcome of one batch goes.
+  struct Slot {
+    ProduceResponse::Partition* response;
+    std::optional<UnwrittenBatches::Batch> idempotent;
+    bool follows_unwritten = false;
+  };
+
+  void add(const Slot& slot, metadata::PartitionPtr partition, const storage::BatchRules& rules,
+           std::string_view records) {
+    parts_.push_back({slot, std::move(partition), rules, records});
     request_bytes_ += records.size();
   }
-  void refuse_part(ProduceResponse::Partition& partition_response, KafkaError error, std::string message = {}) {
-    refuse(partition_response, error, std::move(message));
+  void refuse_part(const Slot& slot, KafkaError error, std::string message = {}) {
+    refuse(*slot.response, note_outcome(slot, error), std::move(message));
     refused_ = true;
   }
 
@@ -126,8 +84,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
 
  private:
   /// The batch for one partition.
-  struct Part {
-    ProduceResponse::Partition* response;
+  struct Part : Slot {
     metadata::PartitionPtr partition;
     storage::BatchRules rules;
     std::string_view records;
@@ -135,8 +92,6 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     std::optional<storage::CheckedBatch> batch = {};  // none: not checked yet, or refused
     PartitionId id = {};                              // see FinishedBatch::partition
     TransactionTicket ticket = {};
-    std::optional<PartitionId> ordered = {};  // the partition, if the batch is idempotent
-    ProducerStamp stamp = {};                 // with `ordered`
   };
 
   /// False when the remaining batches need more than `bytes`.
@@ -152,7 +107,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     while (checked_ < parts_.size() && before - request_budget_ < kCheckStepBytes) {
       if (check_next(request_budget_)) continue;
       refuse_part(
-          *parts_[checked_++].response, KafkaError::kMessageTooLarge,
+          parts_[checked_++], KafkaError::kMessageTooLarge,
           fmt::format("a request may have {} MiB once inflated", limits::kMaxDecompressedRequestBytes / limits::kMiB));
     }
     if (checked_ < parts_.size()) return false;
@@ -174,16 +129,15 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     std::string().swap(next.kept);
     if (!batch) {
       list_record_errors(std::move(invalid), *next.response);
-      refuse_part(*next.response, error, batch.error().message());
+      refuse_part(next, error, batch.error().message());
       return true;
     }
     if (batch->header().codec() == storage::Codec::kZstd && responder_.version() < kFirstZstdProduce) {
-      refuse_part(*next.response, KafkaError::kUnsupportedCompressionType, "zstd needs version 7 of Produce");
+      refuse_part(next, KafkaError::kUnsupportedCompressionType, "zstd needs version 7 of Produce");
       return true;
     }
     if (const KafkaError refused = note_transaction(batch->header()); refused != KafkaError::kNone) {
-      refuse_outside_transaction(*next.response, refused,
-                                 "its transactional id is missing, or it has batches of two producers");
+      refuse_outside_transaction(next, refused, "its transactional id is missing, or it has batches of two producers");
       return true;
     }
     const ProducerId producer(static_cast<std::uint64_t>(batch->header().producer_id));  // -1 (none): above all ids
@@ -207,10 +161,9 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     }
   }
 
-  void refuse_outside_transaction(ProduceResponse::Partition& partition_response, KafkaError error,
-                                  std::string message) {
-    partition_response.start_offset = -1;
-    refuse_part(partition_response, error, std::move(message));
+  void refuse_outside_transaction(const Slot& slot, KafkaError error, std::string message) {
+    slot.response->start_offset = -1;
+    refuse_part(slot, error, std::move(message));
   }
 
   KafkaError note_transaction(const storage::BatchHeader& batch) {
@@ -254,9 +207,8 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
       if (ticket) {
         part.ticket = *ticket;
       } else {
-        awaits_first(part);
         part.batch.reset();
-        refuse_outside_transaction(*part.response, admission_error(ticket.error().code, responder_.version()),
+        refuse_outside_transaction(part, admission_error(ticket.error().code, responder_.version()),
                                    ticket.error().message());
       }
     }
@@ -265,31 +217,19 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     if (order) order->next();
   }
 
-  /// Whether the producer's first batch for the partition is still unwritten. If `part` is a first batch, notes that.
-  bool awaits_first(const Part& part) {
-    const std::shared_ptr<ProduceOrder> order = order_.lock();
-    const storage::BatchHeader& batch = part.batch->header();
-    return order &&
-           order->awaits_first(part.partition->id, batch.producer_id, batch.base_sequence, context_.loop.turn_time());
-  }
-
   void send_to_partitions() {
     if (parts_.empty()) return finish();
     std::vector<broker::BatchWriter::Write> writes;
     writes.reserve(parts_.size());
     for (Part& part : parts_) {
-      // A non-idempotent producer resends a batch whose outcome is unknown, and so stores it twice.
-      const std::optional<ProducerStamp> idempotent = storage::producer_of(part.batch->header());
-      if (idempotent) {
-        part.ticket.starts_at_zero |= awaits_first(part);
-        part.ordered = part.partition->id;
-        part.stamp = *idempotent;
-      }
+      part.ticket.starts_at_zero |= part.follows_unwritten;
       broker::FinishedBatch& batch = writes
                                          .emplace_back(std::exchange(part.partition, nullptr)->name,
                                                        broker::finished_batch(*std::move(part.batch)))
                                          .batch;
-      batch.conditions.outcome_wait = idempotent || acks_ == 0 ? io::Duration(0) : timeout_;
+      if (acks_ != 0) batch.timeout = timeout_;
+      // A non-idempotent producer resends a batch whose outcome is unknown, and so stores it twice.
+      batch.conditions.outcome_wait = part.idempotent || acks_ == 0 ? io::Duration(0) : timeout_;
       batch.conditions.transaction = part.ticket;
       batch.needs_min_insync = acks_ == -1;
       batch.partition = part.id;
@@ -300,26 +240,23 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
         connection_);
   }
 
-  /// Returns the error for the client. A transactional producer needs no PendingRetries: it aborts after a gap.
-  KafkaError note_outcome(const Part& part, const Result<Offset>& offset) {
-    const KafkaError error = offset ? KafkaError::kNone : batch_error(offset.error().code);
-    if (!part.ordered) return error;
+  /// Returns the error for the client.
+  KafkaError note_outcome(const Slot& slot, KafkaError error) {
+    if (!slot.idempotent) return error;
     const std::shared_ptr<ProduceOrder> order = order_.lock();
-    if (!order) return error;
-    if (offset) order->note_written(*part.ordered);
-    return producer_ ? error : order->retries().on_outcome(*part.ordered, part.stamp, error, context_.loop.turn_time());
+    return order ? order->unwritten().on_outcome(*slot.idempotent, error, context_.loop.turn_time()) : error;
   }
 
   void on_written(const std::vector<Result<Offset>>& offsets) {
     for (std::size_t i = 0; i < offsets.size(); ++i) {
-      const KafkaError error = note_outcome(parts_[i], offsets[i]);
       if (offsets[i]) {
+        note_outcome(parts_[i], KafkaError::kNone);
         parts_[i].response->base_offset = static_cast<std::int64_t>(offsets[i]->value());
       } else if (producer_ && offsets[i].error().code == ErrorCode::kInvalidTransactionState) {
         // The ticket came from a view that lagged. The retry gets a new one, or the reason for a refusal.
-        refuse_part(*parts_[i].response, KafkaError::kNotEnoughReplicas, offsets[i].error().message());
+        refuse_part(parts_[i], KafkaError::kNotEnoughReplicas, offsets[i].error().message());
       } else {
-        refuse_part(*parts_[i].response, error, offsets[i].error().message());
+        refuse_part(parts_[i], batch_error(offsets[i].error().code), offsets[i].error().message());
       }
     }
     finish();
@@ -370,25 +307,31 @@ KafkaError request_error(const Context& context, const Caller& caller, const Pro
 }  // namespace
 
 void handle_produce(const Context& context, const Caller& caller, const ProduceRequest& request, Responder responder) {
+  UnwrittenBatches& unwritten = caller.produce_order->unwritten();
+  if (!unwritten.make_room(context.loop.turn_time())) {
+    return responder.close_connection({ErrorCode::kRefused, "too many of its idempotent batches are not written"});
+  }
   const metadata::ViewPtr view = context.metadata.view();
   const KafkaError error = request_error(context, caller, request, responder.version());
   const bool by_id = responder.version() >= ProduceRequest::kByIdSince;
   const std::int64_t now_ms = context.loop.wall_ms();
   const auto pending = std::make_shared<PendingProduce>(context, caller, request, std::move(responder));
   const auto add = [&](const FoundTopic& topic, const ProduceRequest::Partition& partition_request,
-                       auto& partition_response) {
+                       auto& partition_response, const ProduceRequest::Topic& topic_request) {
+    const std::string_view records = partition_request.records.value_or(Bytes{}).view;
+    PendingProduce::Slot slot{&partition_response, idempotent_batch(topic_request, partition_request.index, records)};
+    slot.follows_unwritten = slot.idempotent && unwritten.on_arrival(*slot.idempotent, context.loop.turn_time());
     const FoundPartition partition = topic.partition(*view, partition_request.index);
     const bool of_request = error != KafkaError::kNone && (partition || error != KafkaError::kInvalidRequiredAcks);
-    if (of_request) return pending->refuse_part(partition_response, error);
-    if (!partition) return pending->refuse_part(partition_response, partition.error, topic.message);
-    const std::string_view records = partition_request.records.value_or(Bytes{}).view;
+    if (of_request) return pending->refuse_part(slot, error);
+    if (!partition) return pending->refuse_part(slot, partition.error, topic.message);
     if (const std::size_t max_bytes = admin::max_message_bytes(partition->topic->options); records.size() > max_bytes) {
       return pending->refuse_part(
-          partition_response, KafkaError::kMessageTooLarge,
+          slot, KafkaError::kMessageTooLarge,
           fmt::format("the batch has {} bytes; the topic's max.message.bytes is {}", records.size(), max_bytes));
     }
     caller.note_topic(Direction::kIn, topic.topic->name);
-    pending->add(partition_response, partition.info, rules_of(*topic.topic, now_ms), records);
+    pending->add(slot, partition.info, rules_of(*topic.topic, now_ms), records);
   };
   each_partition(caller, metadata::Operation::kWrite, *view, by_id, request, pending->response, add);
   pending->start();
