@@ -182,7 +182,7 @@ inline constexpr auto kInitialRebalanceDelay = 500ms;
 inline constexpr std::size_t kMaxProducerNameBytes = 249;
 /// Max named producers (verb PRODUCER) per cluster; at this bound the one that was silent for longest is forgotten.
 inline constexpr std::size_t kMaxProducers = 65'536;
-/// Max named producers that a partition's leader remembers; it forgets the one silent for longest.
+/// Max named producers that a partition remembers; it forgets the one silent for longest.
 inline constexpr std::size_t kMaxPartitionProducers = 1'024;
 inline constexpr std::size_t kMaxKafkaProducers = 100'000;  ///< max Kafka producers of a partition
 /// Max Kafka producers of all partitions that a shard leads.
@@ -194,9 +194,6 @@ inline constexpr auto kKafkaProducerLife = 24h;  ///< default of --producer-id-e
 inline constexpr auto kKafkaProducerRetryTime = 10min;
 /// Recent batches per producer whose retries are detected, as in Kafka.
 inline constexpr std::size_t kProducerBatches = 5;
-/// A new leader reads this many records back in sealed segments to learn the producers' sequences.
-inline constexpr std::uint64_t kProducerWindowRecords = 65'536;
-inline constexpr std::size_t kProducerWindowSegments = 64;  ///< max segments that a new leader reads back
 
 // Transactions.
 inline constexpr std::size_t kMaxTransactionalIdBytes = 1 * kKiB;

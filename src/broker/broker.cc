@@ -44,7 +44,8 @@ Broker::Broker(io::Loop& loop, storage::ShardStore& store, metadata::MetadataCli
       directory_(directory),
       options_(options),
       reader_(store, metadata, transport, options.self),
-      producers_(loop, transport, metadata, options.self),
+      producers_({loop, store, metadata, transport, reader_, options.self, options.producer_life},
+                 std::bind_front(&Broker::owns, this)),
       seals_(metadata, options.self),
       bundler_(loop, transport),
       leaders_(leader::LeaderContext{
@@ -261,8 +262,6 @@ bool Broker::accepts() {
   return in_cluster_ && !stopping_;
 }
 
-Error Broker::refusal() const { return {stopping_ ? ErrorCode::kShuttingDown : ErrorCode::kRaftNotInitialized, {}}; }
-
 void Broker::flush() {
   if (pump_posted_ || dirty_.empty()) return;
   // Later in this turn of the loop: requests of other connections that are ready now join the same batches.
@@ -314,6 +313,7 @@ void Broker::on_view(const metadata::ViewPtr& before, const metadata::ViewPtr& n
   follow_level(*now, store_, bundler_);
   // A leader may have been opened from a later view already.
   if (change.partitions()) leaders_.follow();
+  producers_.on_view(*before, *now);
   transaction_watch_.on_view(*before, *now);
   if (change.deletions()) forget_deleted(*now);
   const bool was_balancing = balance_.in_flight();

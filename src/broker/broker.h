@@ -96,6 +96,7 @@ class Broker {
   const leader::LeaderTable& leaders() const { return leaders_; }
   /// This shard's replicas of segments that other nodes lead.
   replication::ReplicaTable& replicas() { return replicas_; }
+  producers::ShardProducers& producers() { return producers_; }
   sealed::SealedReader& sealed_reader() { return reader_; }
   /// `damaged` runs when a reader finds a damaged replica on this node.
   void on_damage(sealed::SealedReader::OnDamage damaged) { reader_.on_damage(std::move(damaged)); }
@@ -124,7 +125,7 @@ class Broker {
   Partition& partition(std::string_view name);
   /// Whether requests are accepted; refusal() says why not.
   bool accepts();
-  Error refusal() const;
+  Error refusal() const { return {stopping_ ? ErrorCode::kShuttingDown : ErrorCode::kRaftNotInitialized, {}}; }
   /// The queue for a new request.
   template <class Queue>
   Queue& queue(std::string_view name);
@@ -152,7 +153,7 @@ class Broker {
   const ShardDirectory& directory_;
   const leader::LeaderOptions options_;
   sealed::SealedReader reader_;
-  producers::ProducerHandover producers_;
+  producers::ShardProducers producers_;
   transactions::ChangeProposer transaction_changes_{loop_, metadata_};
   transactions::Coordinator transactions_{loop_, metadata_, transaction_changes_};
   leader::SealRequests seals_;

@@ -28,7 +28,7 @@ struct LeaderContext {
   io::Transport& transport;
   replication::Bundler* bundler = nullptr;
   sealed::SealedReader& reader;
-  producers::ProducerHandover& producers;
+  producers::ShardProducers& producers;
   transactions::ChangeProposer& transactions;
   SealRequests& seals;
   const LeaderOptions& options;

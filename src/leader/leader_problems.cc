@@ -16,7 +16,7 @@ void report_problems(const PartitionLeader& leader, const metadata::View& view, 
   const bool rolls_for_long =
       leader.state_ != State::kLeading && leader.context_.loop.now() - leader.leading_until_ >= kProblemAfter;
   const bool is_well = !leader.missing_records_ && !has_failed && !replicas.stalled() && !rolls_for_long &&
-                       replicas.lagging().empty() && !replicas.replica_failed() && !leader.producers_.cannot_be_read();
+                       replicas.lagging().empty() && !replicas.replica_failed() && !leader.producers_.has_problem();
   if (is_well || leader.state_ == State::kRetired) return;
   const metadata::PartitionPtr partition = view.find_partition(leader.partition_);
   if (!partition || !metadata::is_available(view, *partition)) return;
@@ -41,10 +41,7 @@ void report_problems(const PartitionLeader& leader, const metadata::View& view, 
     return unwritable("the next segment is not opened",
                       "That takes a Raft leader and enough nodes that are up. The log of this node tells more.");
   }
-  if (leader.producers_.cannot_be_read()) {
-    unwritable("idempotent producers are refused, since their last batches cannot be read",
-               "Start the nodes that hold the last segments. If those are damaged, trim the topic past the damage.");
-  }
+  leader.producers_.report_problems(leader.name_, problems);
   if (replicas.replica_failed()) {
     problems.add(ProblemKind::kBadReplica, leader.name_, "a follower's replica of the open segment has failed",
                  "The next segment replaces it. The follower's log tells why it failed.");

@@ -28,8 +28,8 @@ Result<PartitionLeader*> LeaderTable::find(const metadata::PartitionInfo& partit
     return fail(ErrorCode::kNotLeader);
   }
   auto it = leaders_.find(partition.id);
-  // A request that waited for this view runs before the view's subscribers. The old leader must hand over its producers
-  // before the next leader is opened.
+  // A request that waited for this view runs before the view's subscribers. The old leader must release the producer
+  // table before the next leader is opened.
   if (it != leaders_.end() && it->second->epoch() != last.epoch && !following_) {
     follow();
     it = leaders_.find(partition.id);

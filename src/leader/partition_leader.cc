@@ -63,10 +63,7 @@ PartitionLeader::PartitionLeader(const LeaderContext& context, const metadata::P
                .commit_times = &context.options.counters->replications,
                .identical = partition.last().transferred(),
                .bundler = context.bundler}),
-      producers_(context.loop, context.reader, context.producers, context.metadata, partition.id, segment.end(),
-                 [this](Offset from, storage::BatchesDone done) {
-                   leader_.read(from, limits::kGroupReadBytes, std::move(done));
-                 }),
+      producers_(context.producers, segment.key()),
       transactions_(context.loop, context.metadata, producers_, context.transactions,
                     {.partition = partition.id,
                      .epoch = partition.last().epoch,
@@ -121,8 +118,8 @@ Status PartitionLeader::append(std::string& batch, const AppendConditions& condi
   }
   idle_from_ = context_.loop.turn_time() + kIdleAfter;
   if (first == leader_.base()) filled_since_ = context_.loop.turn_time();
-  if (conditions.producer) producers_.note(*conditions.producer, conditions.records, first);
-  if (conditions.transaction) transactions_.note(conditions.producer->id, first);
+  if (conditions.producer) producers_.update_count();
+  if (conditions.transaction) transactions_.note(first);
   if (rolls_at(policy_.by_records(entries() + 1))) start_roll();
   return {};
 }

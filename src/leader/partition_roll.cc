@@ -21,8 +21,7 @@ constexpr std::uint64_t kPromiseAttempts = 10;
 
 bool PartitionLeader::check(io::Duration regrow_delay, std::span<const NodeId> restarting) {
   reads_.groups().drop_idle();
-  producers_.forget_silent(context_.options.producer_life);
-  producers_.retry_failed_read();
+  producers_.forget_silent();
   policy_.follow_budget(*context_.metadata.view(), partition_);
   followers_full_ = !placement_.check_follower_space();
   if (missing_records_ || state_ != State::kLeading || leader_.ended() || !may_roll()) return false;
@@ -223,9 +222,6 @@ metadata::Command PartitionLeader::seal_command() const {
 
 void PartitionLeader::retire(const metadata::PartitionInfo* partition) {
   const metadata::SegmentInfo* sealed = partition != nullptr ? partition->find(segment_id_) : nullptr;
-  const bool as_it_is = sealed != nullptr && sealed->sealed() && sealed->end == leader_.end() &&
-                        sealed->end == leader_.high_watermark() && sealed->hash == leader_.hash();
-  if (as_it_is) producers_.hand_over(segment_id_);
   stop_rolling();
   leader_.close();
   // A recovery, a follower or the next leader watches the segment from now on.
@@ -242,6 +238,7 @@ void PartitionLeader::fence() {
 
 void PartitionLeader::stop_rolling() {
   state_ = State::kRetired;
+  producers_.release();
   roll_.cancel();
   ask_again_.cancel();
 }

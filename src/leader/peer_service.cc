@@ -235,8 +235,7 @@ void PeerService::producers(const io::Message& message, io::Reply reply) {
       reply(io::make_message(peer::PRODUCERS_REPLY, *described));
     });
   }
-  leaders_.follow();  // a request that waited for this view may run before the view's subscribers
-  reply(producers_.tell(PartitionId(request->topic_id()), SegmentId(request->segment_id())));
+  producers_.send_snapshot(*request, std::move(reply));
 }
 
 }  // namespace walrus::leader

@@ -1,6 +1,6 @@
 // Handles the requests of other nodes about this shard's partitions:
 // - APPEND, OUTCOME, TAKE, GROUP, WATCH, STATE and SETTLE as the leader of the open segment,
-// - PRODUCERS as the leader of the open segment, or of the segment before it,
+// - PRODUCERS as the leader of the open segment, or as any node that has a producer snapshot,
 // - FETCH and LOCATE as a holder of any segment,
 // - REPLICATE, FENCE and COPY as a replica (ReplicaTable).
 //
@@ -21,7 +21,7 @@ namespace walrus::leader {
 class PeerService {
  public:
   PeerService(LeaderTable& leaders, replication::ReplicaTable& replicas, sealed::SealedReader& reader,
-              const producers::ProducerHandover& producers, metadata::MetadataClient& metadata,
+              producers::ShardProducers& producers, metadata::MetadataClient& metadata,
               PartitionStateTexts& state_texts)
       : leaders_(leaders),
         replicas_(replicas),
@@ -51,7 +51,7 @@ class PeerService {
   LeaderTable& leaders_;
   replication::ReplicaTable& replicas_;
   sealed::SealedReader& reader_;
-  const producers::ProducerHandover& producers_;
+  producers::ShardProducers& producers_;
   metadata::MetadataClient& metadata_;
   PartitionStateTexts& state_texts_;
   AppendStreams streams_{leaders_};

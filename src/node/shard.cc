@@ -118,13 +118,15 @@ void Shard::open_background_work() {
       controller::ScrubOptions{.self = self}, node_.repair_counters_);
   const controller::SurplusCheck surplus_check{loop, transport, metadata, *store_, broker_->replicas(), self};
   file_deletion_.emplace(
-      controller::DeletionContext{.loop = loop,
-                                  .metadata = metadata,
-                                  .store = *store_,
-                                  .replicas = broker_->replicas(),
-                                  .owns = owns,
-                                  .before_delete = [this](storage::SegmentKey key) { repair_->stop_copying(key); },
-                                  .check_surplus = std::bind_front(controller::check_surplus, surplus_check)},
+      controller::DeletionContext{
+          .loop = loop,
+          .metadata = metadata,
+          .store = *store_,
+          .replicas = broker_->replicas(),
+          .owns = owns,
+          .before_delete = [this](storage::SegmentKey key) { repair_->stop_copying(key); },
+          .check_surplus = std::bind_front(controller::check_surplus, surplus_check),
+          .may_delete = [this](storage::SegmentKey key) { return broker_->producers().may_delete(key); }},
       self);
   cleaner_.emplace(cleaner::CleanerContext{.loop = loop,
                                            .metadata = metadata,
@@ -138,7 +140,8 @@ void Shard::open_background_work() {
   if (node_.backup_) {
     backup_.emplace(
         backup::Context{loop, metadata, node_.bucket_for_(loop), node_.bucket_counters_, node_.backup_options_},
-        backup::ShardParts{broker_->sealed_reader(), broker_->tails().context().leader, owns},
+        backup::ShardParts{broker_->sealed_reader(), broker_->tails().context().leader, owns,
+                           std::bind_front(&producers::ShardProducers::encode_snapshot, &broker_->producers())},
         node_.backup_->reporter_for(number_));
   }
   broker_->on_damage([this](storage::SegmentKey key) { scrubber_->suspect(key); });
@@ -279,9 +282,11 @@ void Shard::stop_background_work(io::Task done) {
 }
 
 void Shard::close_store(io::Task done) {
-  store_->close([this, done = std::move(done)](const Status& closed) mutable {
-    if (!closed) log::warn("shard {}: closing the store: {}", number_, closed.error().message());
-    done();
+  broker_->producers().stop([this, done = std::move(done)]() mutable {
+    store_->close([this, done = std::move(done)](const Status& closed) mutable {
+      if (!closed) log::warn("shard {}: closing the store: {}", number_, closed.error().message());
+      done();
+    });
   });
 }
 

@@ -2,120 +2,131 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
-#include <utility>
+#include <chrono>
+#include <string>
 
-#include "base/assert.h"
-#include "base/code_probe.h"
-#include "base/log.h"
+#include "base/partition_names.h"
+#include "base/refusal_log.h"
 #include "producers/kafka_producer_ids.h"
 
 namespace walrus::producers {
+namespace {
+
+/// How long the refusal of a new producer is reported as a problem.
+constexpr auto kRefusalShownFor = std::chrono::minutes(1);
+constexpr std::string_view kTooManyAdvice =
+    "Let applications reuse their producers, or lower --producer-id-expiration-ms. Producers that have been silent for "
+    "10 minutes make room by themselves.";
+
+}  // namespace
 
 Result<std::uint64_t> PartitionProducers::registration(const ProducerStamp& stamp) const {
   if (is_kafka_producer(stamp.id)) return 0;
-  const metadata::ProducerPtr known = metadata_.view()->find_producer(stamp.id);
+  const metadata::ProducerPtr known = context_.metadata.view()->find_producer(stamp.id);
   if (known == nullptr || known->epoch < stamp.epoch) return fail(ErrorCode::kUnknownProducer);
   if (known->epoch > stamp.epoch) return fail(ErrorCode::kProducerFenced);
   return known->registered;
 }
 
-Result<std::optional<Offset>> PartitionProducers::check(const ProducerStamp& stamp, std::uint32_t records) {
+Result<std::optional<Offset>> PartitionProducers::check(const ProducerStamp& stamp, std::uint32_t records,
+                                                        bool forbids_gap) {
   WALRUS_ASSIGN(const std::uint64_t registered, registration(stamp));
-  if (!table_) WALRUS_TRY(load());
-  if (is_kafka_producer(stamp.id) && !table_->knows(stamp.id)) WALRUS_TRY(evict_if_full(stamp));
-  return table_->check(stamp, records, registered);
+  if (!owns_table()) WALRUS_TRY(load());
+  const ProducerTable& known = snapshot_->table;
+  if (is_kafka_producer(stamp.id) && !known.knows(stamp.id)) WALRUS_TRY(evict_if_full());
+  auto found = known.check(stamp, records, registered);
+  // A producer that has outlived a restore goes on after the batches that were lost, as an unknown one would.
+  if (found || forbids_gap || !known.skips_ahead_since(stamp, restored_end_)) return found;
+  if (!is_kafka_producer(stamp.id)) return fail(ErrorCode::kUnknownProducer);
+  return std::nullopt;
 }
 
 Result<ProducerTable*> PartitionProducers::load() {
-  if (!table_) read_history();
-  if (!table_) return fail(ErrorCode::kUnavailable, "what its producers wrote is being read");
-  return &*table_;
+  if (!released_ && !replica_) {
+    loading_since_ = context_.loop.now();
+    replica_ = shard_.replica(segment_.partition);
+    link_ = std::make_shared<std::function<void()>>([this] { take_table(); });
+    replica_->set_leader(link_);
+  }
+  if (!released_ && !snapshot_) replica_->catch_up_now();
+  if (owns_table()) return table();
+  if (released_ || snapshot_) return fail(ErrorCode::kNotLeader);
+  return fail(ErrorCode::kUnavailable, "what its producers wrote is being read");
 }
 
-Status PartitionProducers::evict_if_full(const ProducerStamp& stamp) {
+void PartitionProducers::take_table() {
+  const metadata::ViewPtr view = context_.metadata.view();
+  const metadata::PartitionPtr partition = view->find_partition(segment_.partition);
+  const storage::Segment* const segment = context_.store.find(segment_);
+  if (snapshot_ || !partition || segment == nullptr || !replica_->snapshot()) return;
+  // A snapshot that is ahead of the segment comes from a later leader.
+  if (replica_->snapshot()->end != LogPosition{segment_.segment, segment->base(), segment->end()}) return;
+  snapshot_ = replica_->snapshot();
+  if (partition->restored_end <= segment->base()) restored_end_ = partition->restored_end;
+  snapshot_->table.bound_registrations(view->version());
+  snapshot_->forget_finished(*view, *partition, segment->end());
+  snapshot_->table.transactions().forget_unlisted(view->transactions().partitions.find(partition->id).get());
+  update_count();
+  loaded_();
+}
+
+void PartitionProducers::release() {
+  if (std::exchange(released_, true)) return;
+  link_.reset();
+  replica_.reset();
+  update_count();
+}
+
+Status PartitionProducers::evict_if_full() {
   const bool shard_full =
-      handover_.kafka_producers() >= limits::kMaxShardKafkaProducers && kafka_producers_ >= limits::kMinKafkaProducers;
+      shard_.led_kafka_producers() >= limits::kMaxShardKafkaProducers && kafka_producers_ >= limits::kMinKafkaProducers;
   if (!shard_full && kafka_producers_ < limits::kMaxKafkaProducers) return {};
-  // The producer's first batch may have been refused a moment ago. A later batch must not overtake it.
-  if (stamp.sequence != 0) return fail(ErrorCode::kUnknownProducer);
-  if (!table_->forget_one_silent_since(loop_.turn_time() - limits::kKafkaProducerRetryTime)) {
-    return fail(ErrorCode::kTooManyProducers, fmt::format("{} have written to the partition lately", kafka_producers_));
+  if (snapshot_->table.forget_one_silent_since(context_.loop.turn_time() - limits::kKafkaProducerRetryTime)) {
+    update_count();
+    return {};
   }
-  count_kafka_producers();
-  return {};
-}
-
-void PartitionProducers::forget_silent(io::Duration life) {
-  constexpr int kMaxAtOnce = 4'096;
-  if (!table_) return;
-  // Near the shard's limit, silent producers are forgotten sooner, to leave room for busy partitions.
-  const bool scarce = handover_.kafka_producers() > limits::kMaxShardKafkaProducers / 4 * 3;
-  if (scarce) life = std::min<io::Duration>(life, limits::kKafkaProducerRetryTime);
-  for (int i = 0; i < kMaxAtOnce; ++i) {
-    if (!table_->forget_one_silent_since(loop_.turn_time() - life)) break;
+  if (!refuses_new()) {
+    const std::string limit = shard_full
+                                  ? fmt::format("a shard has reached its limit of {} pairs of producer and partition",
+                                                limits::kMaxShardKafkaProducers)
+                                  : fmt::format("topic {} has reached its limit of {}",
+                                                PartitionNames::of(segment_.partition), limits::kMaxKafkaProducers);
+    log_refusal(fmt::format("new idempotent producers are refused: {}. {}", limit, kTooManyAdvice));
   }
-  count_kafka_producers();
+  refuses_new_until_ = context_.loop.now() + kRefusalShownFor;
+  return fail(ErrorCode::kTooManyProducers, fmt::format("{} have written to the partition lately", kafka_producers_));
 }
 
-void PartitionProducers::retry_failed_read() {
-  if (failing_ && loop_.now() - failing_->last >= kProblemAfter) read_history();
+void PartitionProducers::forget_silent() {
+  if (!owns_table()) return;
+  const io::Duration life = shard_.life_at(shard_.led_kafka_producers(), limits::kMaxShardKafkaProducers);
+  snapshot_->table.forget_silent_since(context_.loop.turn_time() - life);
+  update_count();
 }
 
-void PartitionProducers::note(const ProducerStamp& stamp, std::uint32_t records, Offset first) {
-  WALRUS_ASSERT(table_, "check() comes first");
-  const auto registered = registration(stamp);
-  WALRUS_ASSERT(registered, "check() comes first");
-  table_->note(stamp, records, first, *registered, loop_.turn_time());
-  count_kafka_producers();
+void PartitionProducers::forget_finished(const metadata::PartitionTransactions* listed) {
+  if (owns_table()) snapshot_->table.transactions().forget_finished(listed, snapshot_->end.offset);
 }
 
-void PartitionProducers::count_kafka_producers() {
-  const std::size_t now = table_ ? table_->kafka_producers() : 0;
-  handover_.kafka_producers() += now - std::exchange(kafka_producers_, now);
+void PartitionProducers::update_count() {
+  const std::size_t now = snapshot_ && !released_ ? snapshot_->table.kafka_producers() : 0;
+  if (now != kafka_producers_) shard_.led_kafka_producers() += now - std::exchange(kafka_producers_, now);
 }
 
-void PartitionProducers::read_history() {
-  if (reading_) return;
-  const metadata::PartitionPtr partition = metadata_.view()->find_partition(partition_);
-  if (!partition) return;
-  reading_ = true;
-  handover_.ask(*partition, [this, alive = std::weak_ptr(alive_), partition](Result<ProducerTable> known) {
-    if (alive.expired()) return;
-    code_probe<"a leader reads its producers from the log">(!known);
-    read_partition(partition, known ? std::optional(*std::move(known)) : std::nullopt);
-  });
-}
-
-void PartitionProducers::hand_over(SegmentId segment) {
-  if (!table_) return;
-  handover_.keep(partition_, segment, *std::exchange(table_, std::nullopt));
-  count_kafka_producers();
-}
-
-void PartitionProducers::read_partition(const metadata::PartitionPtr& partition, std::optional<ProducerTable> known) {
-  auto read_open = [this, alive = std::weak_ptr(alive_)](Offset from, storage::BatchesDone done) {
-    if (alive.expired()) return done(fail(ErrorCode::kNotLeader));
-    read_open_(from, std::move(done));
+void PartitionProducers::report_problems(std::string_view partition, Problems& problems) const {
+  const auto unwritable = [&](std::string_view cause, std::string_view advice) {
+    problems.add(ProblemKind::kUnwritable, partition, cause, advice);
   };
-  const auto history =
-      std::make_shared<ProducerHistory>(loop_, reader_, metadata_, partition, open_end_, std::move(read_open));
-  auto on_read = [this, alive = std::weak_ptr(alive_), name = partition->name](Result<ProducerTable> table) {
-    if (alive.expired()) return;
-    reading_ = false;
-    if (table) {
-      table_ = std::move(*table);
-      failing_.reset();
-      count_kafka_producers();
-      loaded_();
-    } else if (failing_) {
-      failing_->last = loop_.now();
-    } else {
-      failing_ = {.first = loop_.now(), .last = loop_.now()};
-      log::warn("topic {}: the last batches of its producers cannot be read: {}", name, table.error().message());
-    }
-  };
-  history->read(std::move(on_read), std::move(known));
+  if (refuses_new())
+    unwritable("new idempotent producers are refused, since too many have written lately", kTooManyAdvice);
+  if (!waits_for_long()) return;
+  if (!replica_->is_failing()) {
+    return unwritable("idempotent producers wait, while their last batches are read from the log",
+                      "That ends by itself.");
+  }
+  unwritable("idempotent producers are refused, since their last batches cannot be read",
+             "Start the nodes that hold the last segments, or make the bucket reachable. If those segments are "
+             "damaged, trim the topic past the damage.");
 }
 
 }  // namespace walrus::producers

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/code_probe.h"
 #include "peer.pb.h"
@@ -50,10 +51,11 @@ Result<std::optional<Offset>> ProducerTable::check(const ProducerStamp& stamp, s
 }
 
 void ProducerTable::note(const ProducerStamp& stamp, std::uint32_t records, Offset first, std::uint64_t registered,
-                         io::TimePoint when) {
+                         io::TimePoint when, std::int64_t timestamp_ms) {
   Producers& producers = is_kafka_producer(stamp.id) ? kafka_ : registered_;
   const auto [at, fresh] = producers.by_id.try_emplace(stamp.id);
   Producer& producer = at->second;
+  if (!fresh && first <= producer.last().first) return;
   auto& by_last_batch = producers.by_last_batch;
   if (auto entry = fresh ? decltype(by_last_batch.extract(first))() : by_last_batch.extract(producer.last().first)) {
     entry.key() = first;  // which saves an allocation
@@ -62,21 +64,62 @@ void ProducerTable::note(const ProducerStamp& stamp, std::uint32_t records, Offs
   } else {
     by_last_batch.emplace_hint(by_last_batch.end(), first, stamp.id);
   }
-  if (fresh || producer.epoch != stamp.epoch) producer = {.epoch = stamp.epoch, .registered = registered};
+  if (fresh || producer.epoch != stamp.epoch || producer.next != stamp.sequence) {
+    producer = {.epoch = stamp.epoch, .registered = registered};
+  }
+  producer.registered = std::min(producer.registered, registered);
   producer.ring[producer.written % producer.ring.size()] = {
       .sequence = stamp.sequence, .records = records, .first = first};
   ++producer.written;
   producer.next = sequence_after(stamp.sequence, records);
   producer.last_time = when;
+  producer.last_timestamp_ms = timestamp_ms;
   if (registered_.by_id.size() > limits::kMaxPartitionProducers) {
     horizon_ = std::max(horizon_, registered_.oldest().registered + 1);
     registered_.drop_oldest();
   }
-  if (kafka_producers() > limits::kMaxKafkaProducers) kafka_.drop_oldest();  // happens only while the log is read
+  if (kafka_producers() > limits::kMaxKafkaProducers) kafka_.drop_oldest();  // the leader has evicted it already
+}
+
+void ProducerTable::bound_registrations(std::uint64_t version) {
+  horizon_ = std::min(horizon_, version + 1);
+  for (auto& [id, producer] : registered_.by_id) producer.registered = std::min(producer.registered, version);
+}
+
+void ProducerTable::truncate(Offset end) {
+  ProducerTable kept(horizon_);
+  for (const Producers* producers : {&registered_, &kafka_}) {
+    for (const auto& [id, producer] : producers->by_id) {
+      for (std::size_t i = producer.first_kept(); i < producer.written; ++i) {
+        const Batch& batch = producer.ring[i % producer.ring.size()];
+        if (batch.first >= end) break;
+        kept.note({id, producer.epoch, batch.sequence}, batch.records, batch.first, producer.registered,
+                  producer.last_time, producer.last_timestamp_ms);
+      }
+      if (!kept.knows(id) && !is_kafka_producer(id)) kept.horizon_ = std::max(kept.horizon_, producer.registered + 1);
+    }
+  }
+  *this = std::move(kept);
+}
+
+bool ProducerTable::skips_ahead_since(const ProducerStamp& stamp, Offset offset) const {
+  const auto& producers = of_same_kind(stamp.id).by_id;
+  const auto found = producers.find(stamp.id);
+  if (found == producers.end() || found->second.last().first >= offset) return false;
+  const Producer& producer = found->second;
+  if (stamp.epoch == producer.epoch) return is_before(producer.next, stamp.sequence);
+  return stamp.epoch > producer.epoch && stamp.sequence != 0;
+}
+
+std::size_t ProducerTable::forget_silent_since(io::TimePoint time) {
+  constexpr std::size_t kMaxAtOnce = 4'096;
+  std::size_t forgotten = 0;
+  while (forgotten < kMaxAtOnce && forget_one_silent_since(time)) ++forgotten;
+  return forgotten;
 }
 
 bool ProducerTable::forget_one_silent_since(io::TimePoint time) {
-  if (kafka_.by_id.empty() || kafka_.oldest().last_time > time) return false;
+  if (kafka_.by_last_batch.empty() || kafka_.oldest().last_time > time) return false;
   kafka_.drop_oldest();
   return true;
 }
@@ -101,8 +144,8 @@ void ProducerTable::write(peer::ProducersReply& to, io::TimePoint now) const {
       state.set_registered(producer.registered);
       state.set_next(producer.next);
       state.set_silent_ms(static_cast<std::uint64_t>((now - producer.last_time) / std::chrono::milliseconds(1)));
-      const std::size_t kept = std::min(producer.written, producer.ring.size());
-      for (std::size_t i = producer.written - kept; i < producer.written; ++i) {
+      if (producer.last_timestamp_ms >= 0) state.set_last_timestamp_ms(producer.last_timestamp_ms);
+      for (std::size_t i = producer.first_kept(); i < producer.written; ++i) {
         const Batch& batch = producer.ring[i % producer.ring.size()];
         state.add_sequences(batch.sequence);
         state.add_records(batch.records);
@@ -130,7 +173,8 @@ Result<ProducerTable> ProducerTable::read(const peer::ProducersReply& from, io::
                       .registered = state.registered(),
                       .next = state.next(),
                       .written = static_cast<std::size_t>(batches),
-                      .last_time = now - std::chrono::milliseconds(std::min(state.silent_ms(), kLifeMs))};
+                      .last_time = now - std::chrono::milliseconds(std::min(state.silent_ms(), kLifeMs)),
+                      .last_timestamp_ms = state.has_last_timestamp_ms() ? state.last_timestamp_ms() : -1};
     for (int i = 0; i < batches; ++i) {
       producer.ring[static_cast<std::size_t>(i)] = {
           .sequence = state.sequences(i), .records = state.records(i), .first = Offset(state.offsets(i))};

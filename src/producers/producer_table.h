@@ -1,8 +1,8 @@
 // The last batches of each idempotent producer of a partition. With them the leader recognizes a repeated batch and
 // notices a missing one (I10).
 //
-// Happy path: check() finds that a batch is the next one of its producer; after the append note() adds it. A new leader
-// fills the table by calling note() for the batches in the partition, from front to back.
+// Happy path: the leader's check() finds that a batch is the next one of its producer. Each replica calls note() when
+// it appends the batch.
 //
 // Bounds: limits::kMaxPartitionProducers producers, with the last limits::kProducerBatches batches of each. The
 // producer with the oldest last batch is dropped first. A dropped producer must not write a batch twice, so the table
@@ -11,12 +11,14 @@
 //
 // Kafka producers (kafka_producer_ids.h) are kept separately, and have no horizon. A Kafka producer that is not in the
 // table may begin with any sequence, as in Kafka, so it must stay there for as long as it may send a batch again. The
-// table knows when each wrote last; PartitionProducers decides who is forgotten, within limits::kMaxKafkaProducers.
+// table knows when each wrote last; its owner decides who is forgotten, within limits::kMaxKafkaProducers.
 //
 // Pure. One thread.
 #pragma once
 
+#include <algorithm>
 #include <array>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <unordered_map>
@@ -35,6 +37,9 @@ namespace walrus::producers {
 
 class ProducerTable {
  public:
+  /// For note(), when a follower's view lacks the producer's epoch yet; see bound_registrations().
+  static constexpr std::uint64_t kUnknownRegistration = UINT64_MAX - 1;
+
   explicit ProducerTable(std::uint64_t horizon = 0) : horizon_(horizon) {}
 
   /// Nothing if the batch is the next one of its producer; the offset of its first record if it was written before.
@@ -44,20 +49,28 @@ class ProducerTable {
   Result<std::optional<Offset>> check(const ProducerStamp& stamp, std::uint32_t records,
                                       std::uint64_t registered) const;
 
-  /// The batch was appended at `first`, at the time `when`. REQUIRES: `first` is higher than in all earlier calls.
+  /// The batch was appended at `first`, at the time `when`. A batch that is not after the producer's last is ignored.
   void note(const ProducerStamp& stamp, std::uint32_t records, Offset first, std::uint64_t registered,
-            io::TimePoint when);
+            io::TimePoint when, std::int64_t timestamp_ms = -1);
+  /// All producers of the noted batches got their epochs at this Raft index or before.
+  void bound_registrations(std::uint64_t version);
+  /// Forgets the batches from `end` on, the producers that have no others, and all transactions.
+  void truncate(Offset end);
+  /// The batch has a gap before it, and its producer has written nothing from `offset` on.
+  bool skips_ahead_since(const ProducerStamp& stamp, Offset offset) const;
 
   std::size_t size() const { return registered_.by_id.size() + kafka_producers(); }
   std::size_t kafka_producers() const { return kafka_.by_id.size(); }
   bool knows(ProducerId id) const { return of_same_kind(id).by_id.contains(id); }
   /// Forgets the Kafka producer with the oldest last batch, unless that was written after `time`.
   bool forget_one_silent_since(io::TimePoint time);
+  /// Repeats forget_one_silent_since(), a limited number of times. Returns how many producers it has forgotten.
+  std::size_t forget_silent_since(io::TimePoint time);
 
   TransactionRanges& transactions() { return transactions_; }
 
-  /// Encodes the table for another node, which has a different clock. read() returns kCorrupt if write() cannot have
-  /// made the message.
+  /// Encodes the table for another node or process, which has a different clock. read() returns kCorrupt if write()
+  /// cannot have made the message.
   void write(peer::ProducersReply& to, io::TimePoint now) const;
   static Result<ProducerTable> read(const peer::ProducersReply& from, io::TimePoint now);
 
@@ -73,7 +86,9 @@ class ProducerTable {
     std::uint32_t next = 0;   // the sequence number that is expected next
     std::size_t written = 0;  // number of batches; the ring has the last of them
     io::TimePoint last_time = {};
+    std::int64_t last_timestamp_ms = -1;  // as the producer has set it; only shown
     std::array<Batch, limits::kProducerBatches> ring = {};
+    std::size_t first_kept() const { return written - std::min(written, ring.size()); }
     const Batch& last() const { return ring[(written - 1) % ring.size()]; }
   };
 

@@ -22,17 +22,20 @@ const TransactionRanges::Closed* TransactionRanges::closed(const metadata::Trans
   return found == closed_.end() ? nullptr : &found->second;
 }
 
-void TransactionRanges::forget_finished(const metadata::PartitionTransactions* listed) {
-  std::erase_if(closed_, [listed](const auto& entry) {
+void TransactionRanges::forget_finished(const metadata::PartitionTransactions* listed, Offset end) {
+  std::erase_if(closed_, [listed, end](const auto& entry) {
+    if (entry.second.marker >= end) return false;
     const auto is_it = [&](const auto& one) { return storage::marker_serial(one.serial) == entry.first.second; };
     return listed == nullptr || std::ranges::none_of(listed->of(entry.first.first), is_it);
   });
 }
 
-void TransactionRanges::forget_unlisted(const metadata::PartitionTransactions* listed, Offset floor) {
-  std::erase_if(open_, [&](const auto& range) {
-    return listed == nullptr || listed->of(range.first).empty() || range.second < floor;
-  });
+void TransactionRanges::forget_open_before(Offset stable_base) {
+  std::erase_if(open_, [&](const auto& range) { return range.second < stable_base; });
+}
+
+void TransactionRanges::forget_unlisted(const metadata::PartitionTransactions* listed) {
+  std::erase_if(open_, [&](const auto& range) { return listed == nullptr || listed->of(range.first).empty(); });
 }
 
 void TransactionRanges::write(peer::ProducersReply& to) const {

@@ -2,6 +2,7 @@
 // begins with its first transactional batch after a marker, and ends with its next marker. Pure. One thread.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -29,11 +30,15 @@ class TransactionRanges {
   /// Null while the log has no marker of the transaction.
   const Closed* closed(const metadata::TransactionHeader& transaction) const;
 
-  /// Forgets the closed ranges of finished transactions. `listed` may be null.
-  void forget_finished(const metadata::PartitionTransactions* listed);
+  std::size_t closed_ranges() const { return closed_.size(); }
 
-  /// Forgets the open ranges that began before `floor`, or whose producer is not listed: their markers were lost.
-  void forget_unlisted(const metadata::PartitionTransactions* listed, Offset floor);
+  /// Forgets the closed ranges of finished transactions whose markers lie before `end`. `listed` may be null.
+  /// REQUIRES: `listed` is from a view that is newer than those markers; an older one may not list a transaction yet.
+  void forget_finished(const metadata::PartitionTransactions* listed, Offset end);
+  /// Forgets the open ranges that began before View::stable_base(): their markers were lost, or do not matter.
+  void forget_open_before(Offset stable_base);
+  /// Forgets the open ranges whose producer is not listed: their markers were lost. Only for a leader's view.
+  void forget_unlisted(const metadata::PartitionTransactions* listed);
 
   void write(peer::ProducersReply& to) const;
   static TransactionRanges read(const peer::ProducersReply& from);

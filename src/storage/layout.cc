@@ -64,6 +64,9 @@ std::string topic_directory(const std::string& node, PartitionId partition) {
 std::string segment_log(const std::string& node, SegmentKey key) { return segment_file(node, key, ".log"); }
 std::string segment_index(const std::string& node, SegmentKey key) { return segment_file(node, key, ".idx"); }
 std::string segment_suspect(const std::string& node, SegmentKey key) { return segment_file(node, key, ".suspect"); }
+std::string producers(const std::string& node, PartitionId partition, std::uint64_t slot) {
+  return fmt::format("{}/producers.{}", topic_directory(node, partition), slot);
+}
 
 std::array<std::string, 2> probe_files(const std::string& node, std::uint64_t shard) {
   return {wal_directory(node, shard) + "/probe", fmt::format("{}/probe_{}", topics_directory(node), shard)};

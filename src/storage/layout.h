@@ -10,6 +10,7 @@
 //   topics/<partition>/<segment>.log         the batches of a segment (docs/internals/format/segment.md)
 //   topics/<partition>/<segment>.idx         its sparse index (docs/internals/format/index.md)
 //   topics/<partition>/<segment>.suspect     what is damaged in the segment, if anything is
+//   topics/<partition>/producers.<slot>      two producer snapshots (docs/internals/format/producers.md)
 //   shard_<k>/wal/probe, topics/probe_<k>    temporary files that test a disk after it has failed
 //   damaged/<partition>-<segment>.log        empty; the scrub has found that replica damaged (damage_marks.h)
 //   quarantine/                              damaged data that recovery has taken out of use
@@ -50,6 +51,7 @@ std::string topic_directory(const std::string& node, PartitionId partition);
 std::string segment_log(const std::string& node, SegmentKey key);
 std::string segment_index(const std::string& node, SegmentKey key);
 std::string segment_suspect(const std::string& node, SegmentKey key);
+std::string producers(const std::string& node, PartitionId partition, std::uint64_t slot);
 
 std::string quarantine_directory(const std::string& node);
 

@@ -19,6 +19,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -64,6 +65,15 @@ struct ReadPurpose {
 };
 
 class SegmentIndex;
+struct BatchHeader;
+
+/// See ShardStore::observe_appends().
+class AppendObserver {
+ public:
+  virtual ~AppendObserver() = default;
+  /// Runs at the end of Segment::append(). It must not change a segment.
+  virtual void on_append(SegmentKey key, Offset base, const BatchHeader& header, std::string_view batch) = 0;
+};
 
 class Segment {
  public:

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/partition_names.h"
 #include "storage/layout.h"
+#include "storage/producers_file.h"
 #include "storage/quarantine.h"
 #include "storage/segment/local_segment.h"
 #include "storage/segment/lost_records.h"
@@ -151,6 +152,21 @@ class LocalShardStore final : public ShardStore, private WalListener {
     if (!removed && removed.error().code != ErrorCode::kNotFound) return removed;
     if (removed) context_->files.needs_sync(layout::topic_directory(context_->directory, key.partition));
     return remove_but_keep_promise(key);
+  }
+
+  void observe_appends(AppendObserver* observer) override { context_->observer = observer; }
+
+  Result<std::string> read_producers(PartitionId partition, std::size_t slot) override {
+    return read_producers_file(*context_, partition, slot);
+  }
+
+  void write_producers(PartitionId partition, std::size_t slot, SharedBytes bytes, io::Done done) override {
+    if (closing_) return done(fail(ErrorCode::kShuttingDown));
+    write_producers_file(context_, partition, slot, std::move(bytes), std::move(done));
+  }
+
+  Status remove_producers(PartitionId partition, std::size_t slot) override {
+    return remove_producers_file(*context_, partition, slot);
   }
 
   bool writable() const override { return wal_.writable() && !flusher_.behind(); }

@@ -73,6 +73,18 @@ class ShardStore {
   /// invalid afterwards, as after remove(). On an error nothing has changed.
   virtual Status discard(SegmentKey key) { return remove(key); }
 
+  /// The observer sees each batch that is appended to a segment, except to a copy (Segment::set_copied_by()). Null
+  /// removes it.
+  virtual void observe_appends(AppendObserver* observer) = 0;
+
+  // The files of a partition's producer snapshots, whose content the store does not know. remove_topic() deletes them.
+  /// Blocking. kNotFound if there is no such file.
+  virtual Result<std::string> read_producers(PartitionId partition, std::size_t slot) = 0;
+  /// Overwrites the file, which is durable when `done` runs. A crash may leave a mix of old and new bytes.
+  virtual void write_producers(PartitionId partition, std::size_t slot, SharedBytes bytes, io::Done done) = 0;
+  /// Blocking. Durable when it returns.
+  virtual Status remove_producers(PartitionId partition, std::size_t slot) = 0;
+
   /// For group commit: true while a new write to the WAL could start at once. Callers that gather records into batches
   /// wait for this, so that all records which arrive during a write become one batch. when_writable() runs its task
   /// once, when a write could start: in a later task of the loop, also when one could start now.

@@ -52,8 +52,8 @@ void Participant::follow_once() {
   const bool inherited = std::exchange(loading_, false);
   first_unstable_.reset();
   if (producers_.table() == nullptr) return;
-  producers::TransactionRanges& ranges = producers_.table()->transactions();
-  ranges.forget_finished(listed_.get());
+  const producers::TransactionRanges& ranges = producers_.table()->transactions();
+  producers_.forget_finished(listed_.get());
   if (storing_ && listed_->find(storing_->first.first, storing_->first.second) == nullptr) storing_.reset();
   for (const ListedTransaction& transaction : listed_->listed) {
     if (const auto first = unstable_from(transaction)) {
@@ -92,7 +92,7 @@ std::string_view Participant::oldest_unstable() const {
 }
 
 bool Participant::append_marker(const ListedTransaction& transaction) {
-  producers::TransactionRanges& ranges = producers_.table()->transactions();
+  const producers::TransactionRanges& ranges = producers_.table()->transactions();
   const bool commit = transaction.outcome == metadata::Outcome::kCommit;
   const bool may_store = !commit && !storing_ && ranges.open(transaction.producer.id);
   metadata::AbortEntries stored = may_store ? sealed::entries_to_store(*listed_->aborts) : metadata::AbortEntries();
@@ -104,7 +104,6 @@ bool Participant::append_marker(const ListedTransaction& transaction) {
                                                                    .appendix = appendix},
                                                                   loop_.wall_ms()));
   if (!offset) return false;
-  ranges.note_marker(transaction.producer.id, transaction.serial, *offset);
   if (!stored.empty()) storing_ = {transaction.key(), std::move(stored)};
   return true;
 }
@@ -115,7 +114,8 @@ void Participant::report_markers() {
   while (!unreported_.empty() && unreported_.begin()->first < high_watermark) {
     const auto [producer, serial] = unreported_.extract(unreported_.begin()).mapped();
     const ListedTransaction* const transaction = listed_->find(producer, serial);
-    if (transaction != nullptr) report(*transaction, *producers_.table()->transactions().closed(*transaction));
+    if (transaction == nullptr) continue;
+    if (const auto* range = producers_.table()->transactions().closed(*transaction)) report(*transaction, *range);
   }
 }
 
@@ -147,7 +147,9 @@ Status Participant::check(const ProducerStamp& stamp, const TransactionTicket& t
   const auto in_sequence = [&]() -> Status {
     const bool overtakes =
         ticket.starts_at_zero && stamp.sequence != 0 && !table.knows(stamp.id) && !table.transactions().open(stamp.id);
-    return overtakes ? fail(ErrorCode::kOutOfSequence, "0 is the next") : Status();
+    return overtakes && !planted(PlantedBug::kBatchOvertakesFailedOne)
+               ? fail(ErrorCode::kOutOfSequence, "0 is the next")
+               : Status();
   };
   if (!ticket) {
     if (!first_unstable_ || !table.transactions().open(stamp.id)) return in_sequence();
@@ -166,8 +168,7 @@ Status Participant::check(const ProducerStamp& stamp, const TransactionTicket& t
   return in_sequence();
 }
 
-void Participant::note(ProducerId producer, Offset first) {
-  producers_.table()->transactions().note_batch(producer, first);
+void Participant::note(Offset first) {
   if (!first_unstable_) first_unstable_ = first;
 }
 

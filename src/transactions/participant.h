@@ -17,6 +17,7 @@
 #include <optional>
 #include <set>
 
+#include "io/callback_guard.h"
 #include "producers/partition_producers.h"
 #include "transactions/change_proposer.h"
 
@@ -49,7 +50,7 @@ class Participant {
   /// the view lags. REQUIRES: the producers are loaded; with a ticket, follow() has run in this turn of the loop.
   Status check(const ProducerStamp& stamp, const TransactionTicket& ticket) const;
   /// A batch with a ticket was appended.
-  void note(ProducerId producer, Offset first);
+  void note(Offset first);
 
   /// kUnavailable while watermarks() has only a lower bound of the last stable offset.
   Status knows_last_stable() const {

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -34,8 +35,10 @@ class FakeSegment : public storage::Segment {
     hash_ = storage::extend_hash(hash_, header);
     bytes_ += batch.size();
     batches_.push_back(std::move(batch));
+    if (observer_ != nullptr) observer_->on_append(key_, base_, header, batches_.back().view());
     return {};
   }
+  void observe_appends(storage::AppendObserver* observer) { observer_ = observer; }
   void watch(std::move_only_function<void()> changed) override { changed_ = std::move(changed); }
   void read(Offset from, Offset limit, std::size_t max_bytes, storage::BatchesDone done) override {
     if (from < base_ || limit > end_) return done(fail(ErrorCode::kOffsetOutOfRange));
@@ -49,6 +52,7 @@ class FakeSegment : public storage::Segment {
       found.push_back(batch);
       bytes += batch.size();
     }
+    bytes_read_ += bytes;
     done(std::move(found));
   }
   void find_time(std::int64_t timestamp_ms, Offset limit, storage::OffsetDone done) override {
@@ -126,6 +130,7 @@ class FakeSegment : public storage::Segment {
     bytes.back() = static_cast<char>(bytes.back() ^ 1);
     batches_[batch] = SharedBytes(std::move(bytes));
   }
+  std::uint64_t bytes_read() const { return bytes_read_; }
   /// What read() answers from now on.
   void refuse_reads(Status answer) { reads_ = std::move(answer); }
   /// What append() answers from now on.
@@ -135,6 +140,8 @@ class FakeSegment : public storage::Segment {
   storage::SegmentKey key_;
   Offset base_, end_, durable_end_;
   std::uint64_t bytes_ = 0;
+  std::uint64_t bytes_read_ = 0;
+  storage::AppendObserver* observer_ = nullptr;
   Status status_;
   Status next_append_;
   Status reads_;
@@ -153,6 +160,7 @@ class FakeStore : public storage::ShardStore {
     if (!opens_) return fail(opens_.error());
     auto& segment = segments_[key];
     if (!segment) segment = std::make_unique<FakeSegment>(key, base);
+    segment->observe_appends(observer_);
     return segment.get();
   }
   FakeSegment* find(storage::SegmentKey key) override {
@@ -189,6 +197,24 @@ class FakeStore : public storage::ShardStore {
     return {};
   }
   const std::vector<PartitionId>& removed_topics() const { return removed_topics_; }
+  void observe_appends(storage::AppendObserver* observer) override {
+    observer_ = observer;
+    for (auto& [key, segment] : segments_) segment->observe_appends(observer);
+  }
+  Result<std::string> read_producers(PartitionId partition, std::size_t slot) override {
+    const auto file = producer_files_.find({partition, slot});
+    if (file == producer_files_.end()) return fail(ErrorCode::kNotFound);
+    return file->second;
+  }
+  void write_producers(PartitionId partition, std::size_t slot, SharedBytes bytes, io::Done done) override {
+    producer_files_[{partition, slot}] = bytes.view();
+    done({});
+  }
+  Status remove_producers(PartitionId partition, std::size_t slot) override {
+    producer_files_.erase({partition, slot});
+    return {};
+  }
+  auto& producer_files() { return producer_files_; }
   bool writable() const override { return writable_; }
   void when_writable(io::Task task) override { waiting_.push_back(std::move(task)); }
   void close(io::Done done) override { done({}); }
@@ -214,6 +240,8 @@ class FakeStore : public storage::ShardStore {
   std::map<storage::SegmentKey, std::unique_ptr<FakeSegment>> segments_;
   std::vector<io::Task> waiting_;
   std::vector<PartitionId> removed_topics_;
+  std::map<std::pair<PartitionId, std::size_t>, std::string> producer_files_;
+  storage::AppendObserver* observer_ = nullptr;
   std::size_t listings_ = 0;
   Status opens_;
   bool writable_ = true;

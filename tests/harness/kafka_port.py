@@ -32,9 +32,9 @@ DeleteRecords = request_type(
 InitProducerId = request_type(22, [("transaction", TEXT), ("timeout", Int32)], [("error", Int16), ("id", Int64), ("epoch", Int16)])
 
 
-def batch(values, producer=-1, codec=0):
+def batch(values, producer=-1, codec=0, sequence=0):
     known = 0 if producer >= 0 else -1
-    builder = DefaultRecordBatchBuilder(2, codec, False, producer, known, known, 1 << 30)
+    builder = DefaultRecordBatchBuilder(2, codec, False, producer, known, known + sequence, 1 << 30)
     for offset, value in enumerate(values):
         builder.append(offset, int(time.time() * 1000), b"key", value, [])
     return bytes(builder.build())

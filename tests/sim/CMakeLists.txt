@@ -33,7 +33,7 @@ file(GLOB planted_transactions CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/trans
 list(APPEND planted_sources ${planted_transactions} ${PROJECT_SOURCE_DIR}/src/metadata/state/transactions/transaction_table.cc
   ${PROJECT_SOURCE_DIR}/src/kafka/handlers/offsets.cc)
 file(GLOB planted_recovery CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/raft/*.cc ${PROJECT_SOURCE_DIR}/src/node/*.cc
-  ${PROJECT_SOURCE_DIR}/src/leader/*.cc)
+  ${PROJECT_SOURCE_DIR}/src/leader/*.cc ${PROJECT_SOURCE_DIR}/src/producers/*.cc)
 file(GLOB_RECURSE planted_storage CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/storage/*.cc)
 list(APPEND planted_sources ${planted_recovery} ${planted_storage})
 add_executable(walrus-sim-planted EXCLUDE_FROM_ALL main.cc hunt.cc sim_cluster.cc sim_node.cc ${planted_sources})

@@ -22,7 +22,7 @@ using ::testing::Contains;
 using ::testing::HasSubstr;
 
 constexpr auto kWindow = 3s;
-constexpr std::uint64_t kTieredRecords = limits::kProducerWindowSegments + 6;
+constexpr std::uint64_t kTieredRecords = 70;
 
 void add_tiered(BucketSite& site, const std::string& topic) {
   site.order("REGISTER " + topic + " segment_entries=1 local.retention.ms=0");

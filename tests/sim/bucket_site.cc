@@ -263,7 +263,7 @@ void BucketSite::start_clients() {
   order("REGISTER table segment_entries=15 cleanup.policy=compact delete.retention.ms=0 min.cleanable.dirty.ratio=0");
   order("REGISTER debit segment_entries=20");
   order("REGISTER credit segment_entries=1000");
-  fill("log", 2 * limits::kProducerWindowSegments + 10);
+  fill("log", 138);
   for (const char* topic : {"log", "table"}) start_writer(topic);
   for (const char* name : {"x", "y"}) flows_.emplace_back().start(transact(name));
   flows_.emplace_back().start(keep_reading());

@@ -60,7 +60,8 @@ std::vector<std::string> small_files(io::SimDisk& disk, const std::string& direc
   std::vector<std::string> paths;
   for (const std::string& name : disk.list(directory).value_or(std::vector<std::string>())) {
     const std::string path = directory + "/" + name;
-    const bool has_own_faults = name == "topics" || name == "raft" || name.ends_with(".wal");
+    const bool is_of_segment = directory.contains("/topics") && !name.starts_with("producers") && !disk.list(path);
+    const bool has_own_faults = is_of_segment || name == "raft" || name.ends_with(".wal");
     const bool is_unused = name == "quarantine" || name.ends_with(".new");
     if (has_own_faults || is_unused || name == "cluster") continue;  // "cluster" is the simulator's `identity`
     if (disk.list(path)) {

@@ -231,8 +231,7 @@ class TopicClients::IdempotentClient : public Client {
   std::string body_;
 };
 
-/// Makes its own batches, begins with any sequence, and raises its epoch now and then. It gives a record up before the
-/// leader may have forgotten it (limits::kProducerWindowSegments).
+/// Makes its own batches, begins with any sequence, and raises its epoch now and then.
 class TopicClients::KafkaClient : public IdempotentClient {
  public:
   KafkaClient(TopicClients& workload, Topic& topic, std::size_t producer)
@@ -245,15 +244,11 @@ class TopicClients::KafkaClient : public IdempotentClient {
 
  protected:
   void send(SimNode& node, std::shared_ptr<text::ReplySink> sink, std::uint64_t request) override {
-    const metadata::PartitionPtr known = workload().cluster_.newest_view()->find_partition(topic().name);
-    const std::uint64_t segment = known ? known->last().id.value() : 0;
-    const bool too_late = pending_ && segment > first_segment_ + limits::kProducerWindowSegments / 4;
-    if (too_late) end();
-    if (too_late || (!pending_ && workload().cluster_.world().random().below(16) == 0)) {
+    if (!pending_ && workload().cluster_.world().random().below(16) == 0) {
       stamp_->epoch = static_cast<std::uint16_t>(stamp_->epoch + 1);
       stamp_->sequence = 0;
     }
-    if (begin_record()) first_segment_ = segment;
+    begin_record();
     storage::BatchBuilder builder;
     builder.add(payload(), 1);
     builder.set_producer(*stamp_);
@@ -261,9 +256,6 @@ class TopicClients::KafkaClient : public IdempotentClient {
                 {.bytes = builder.finish(Offset(0)), .conditions = {.records = 1, .producer = stamp_}}, std::move(sink),
                 request);
   }
-
- private:
-  std::uint64_t first_segment_ = 0;  // the newest segment when the pending record was first sent
 };
 
 /// Sends each record once, and lets the nodes find out what became of it: they may send it to the next leader.

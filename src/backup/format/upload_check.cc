@@ -43,8 +43,9 @@ io::Flow<Status> UploadCheck::check(const metadata::Snapshot& state, std::vector
   // Segments that share an object have the same nonce, so this makes them adjacent.
   std::ranges::sort(segments, {}, [](const Segment& each) { return each.segment->upload().nonce(); });
   for (std::size_t first = 0; first < segments.size(); first += kReadsAtOnce) {
-    WALRUS_CO_TRY(
-        co_await check_indexes(std::span(segments).subspan(first, std::min(kReadsAtOnce, segments.size() - first))));
+    const std::span some = std::span(segments).subspan(first, std::min(kReadsAtOnce, segments.size() - first));
+    WALRUS_CO_TRY(co_await check_indexes(some));
+    if (reads_records_) WALRUS_CO_TRY(co_await check_producers(some));
   }
   WALRUS_CO_TRY(co_await check_blocks());
   for (const auto& [partition, segment, outcome] : segments) {
@@ -71,6 +72,23 @@ io::Flow<Status> UploadCheck::check_indexes(std::span<Segment> segments) {
       due_.push_back({&each, n > 0 ? (*index)[n - 1] : Block{.end = Offset(each.segment->base())}, (*index)[n]});
       if (due_.size() == kReadsAtOnce) WALRUS_CO_TRY(co_await check_blocks());
     }
+  }
+  co_return Status();
+}
+
+io::Flow<Status> UploadCheck::check_producers(std::span<Segment> segments) {
+  std::vector<Segment*> due;
+  std::vector<Extent> extents;
+  for (Segment& each : segments) {
+    if (!each.outcome || each.segment->upload().producers_bytes() == 0) continue;
+    due.push_back(&each);
+    extents.push_back(Extent::producers_of(each.segment->upload()));
+  }
+  const auto found = co_await read(std::move(extents));
+  for (std::size_t i = 0; i < due.size(); ++i) {
+    if (found[i]) continue;
+    if (!is_damage(found[i].error())) co_return fail(found[i].error());
+    due[i]->outcome = fail(ErrorCode::kCorrupt, "its producer snapshot: " + found[i].error().detail);
   }
   co_return Status();
 }

@@ -40,6 +40,7 @@ class UploadCheck {
   };
 
   io::Flow<Status> check_indexes(std::span<Segment> segments);
+  io::Flow<Status> check_producers(std::span<Segment> segments);
   io::Flow<Status> check_blocks();
   Status note_needs(const metadata::Upload& upload, const UploadIndex& index);
   io::Flow<std::vector<Result<SharedBytes>>> read(std::vector<Extent> extents);

@@ -24,6 +24,11 @@ Extent Extent::index_of(const metadata::Upload& upload) {
           .crc = upload.index_crc()};
 }
 
+Extent Extent::producers_of(const metadata::Upload& upload) {
+  const Extent index = index_of(upload);
+  return {index.key, index.position + index.size, upload.producers_bytes(), upload.producers_crc()};
+}
+
 Extent Block::extent(const metadata::Upload& upload) const {
   if (number == 0) return {DataName::index_of(upload).key(), position, size, crc};
   return {DataName{upload.timeline(), upload.partition(), upload.segment(), version, nonce, number}.key(), position,

@@ -15,7 +15,7 @@
 namespace walrus::backup {
 
 inline constexpr std::size_t kBlockBytes = std::size_t{1} << 20;
-/// Begins a shared object. For each of its uploads the last block and the index follow.
+/// Begins a shared object. For each of its uploads the last block, the index and the producer snapshot follow.
 inline constexpr std::string_view kSharedMagic = "WALRUSS1";
 
 /// Bytes of an object whose checksum is known.
@@ -26,6 +26,8 @@ struct Extent {
   std::uint32_t crc = 0;
 
   static Extent index_of(const metadata::Upload& upload);
+  /// Empty if the upload has no producer snapshot.
+  static Extent producers_of(const metadata::Upload& upload);
 };
 
 /// The error says that an object is missing or wrong, and not that the bucket cannot be read.

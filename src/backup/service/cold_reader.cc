@@ -118,6 +118,13 @@ void ColdReader::find_time(const metadata::SegmentInfo& segment, std::int64_t ti
   });
 }
 
+io::Flow<Result<SharedBytes>> ColdReader::read_producers(std::shared_ptr<const metadata::Upload> upload) {
+  auto bytes = co_await download(context_.bucket, Extent::producers_of(*upload));
+  if (bytes) context_.counters.downloaded_bytes += bytes->size();
+  if (!bytes && is_damage(bytes.error())) co_return fail(ErrorCode::kCorrupt, bytes.error().detail);
+  co_return retriable(std::move(bytes));
+}
+
 Result<Offset> ColdReader::find_in(const Loaded& block, std::int64_t timestamp_ms) {
   blocks_.release(block.extent);
   indexes_.release(block.index);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 
 #include "backup/service/download_cache.h"
 #include "sealed/cold_source.h"
@@ -18,6 +19,7 @@ class ColdReader : public sealed::ColdSource {
             storage::BatchesDone done) override;
   bool must_wait(const metadata::SegmentInfo& segment, Offset from, io::Task ended) override;
   void find_time(const metadata::SegmentInfo& segment, std::int64_t timestamp_ms, storage::OffsetDone done) override;
+  io::Flow<Result<SharedBytes>> read_producers(std::shared_ptr<const metadata::Upload> upload) override;
 
  private:
   using IndexDone = std::move_only_function<void(const Result<UploadIndex>&)>;

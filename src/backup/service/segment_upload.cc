@@ -34,6 +34,12 @@ SegmentUpload::SegmentUpload(const Context& context, io::RateLimit& limit, Parti
   upload_.set_nonce(metadata::unique_random(context.loop));
 }
 
+void SegmentUpload::add_producers(std::string snapshot) {
+  producers_ = std::move(snapshot);
+  upload_.set_producers_bytes(static_cast<std::uint32_t>(producers_.size()));
+  upload_.set_producers_crc(crc32c(producers_));
+}
+
 io::Flow<Result<std::optional<Tail>>> SegmentUpload::read_tail() {
   WALRUS_CO_TRY(co_await resume(SmallObjects::kKeep));
   while (next() < end_) {
@@ -53,7 +59,7 @@ io::Flow<Result<std::optional<Tail>>> SegmentUpload::read_tail() {
   if (object_.size() * object_.size() > 2 * pace * kBytesOfARequest) co_return std::nullopt;
   co_await io::delay(context_.loop, limit_.charge(object_.size(), context_.loop.now()));
   upload_.mutable_shared()->set_passed_ms(context_.metadata.view()->backup().state.passed_ms());
-  co_return Tail{upload_, std::move(blocks_), std::move(object_)};
+  co_return Tail{upload_, std::move(blocks_), std::move(object_), std::move(producers_)};
 }
 
 io::Flow<Status> SegmentUpload::run() {
@@ -196,7 +202,7 @@ io::Flow<Status> SegmentUpload::record() {
   index_ = SharedBytes(UploadIndex::encode(blocks_));
   upload_.set_index_bytes(static_cast<std::uint32_t>(index_.size()));
   upload_.set_index_crc(crc32c(index_.view()));
-  WALRUS_CO_TRY(co_await put(0, std::string(index_.view())));
+  WALRUS_CO_TRY(co_await put(0, std::string(index_.view()) + producers_));
   metadata::ChangeBackup change;
   *change.mutable_upload() = upload_;
   WALRUS_CO_TRY(co_await context_.propose(std::move(change)));

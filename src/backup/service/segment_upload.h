@@ -28,6 +28,8 @@ class SegmentUpload {
   SegmentUpload(const Context& context, io::RateLimit& limit, PartitionId partition, metadata::SegmentInfo segment,
                 Offset end, Read read, SharedBytes index);
 
+  /// The snapshot is stored after the index.
+  void add_producers(std::string snapshot);
   /// Nothing if the tail is worth objects of its own. Writes nothing, and run() may follow.
   io::Flow<Result<std::optional<Tail>>> read_tail();
   io::Flow<Status> run();
@@ -54,6 +56,7 @@ class SegmentUpload {
   SharedBytes index_;
   metadata::Upload upload_;
   std::vector<Block> blocks_;
+  std::string producers_;
   std::string object_;  // not written yet
   std::uint32_t object_number_ = 1;
 };

@@ -27,6 +27,7 @@ std::string SharedObject::add(Tail tail) {
   tail.upload.set_index_bytes(static_cast<std::uint32_t>(index.size()));
   tail.upload.set_index_crc(crc32c(index));
   bytes_ += index;
+  bytes_ += tail.producers;
   *uploads_.add_uploads() = std::move(tail.upload);
   return index;
 }

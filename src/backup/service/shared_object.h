@@ -15,6 +15,7 @@ struct Tail {
   metadata::Upload upload;
   std::vector<Block> blocks;
   std::string bytes;
+  std::string producers = {};  ///< the snapshot that follows the index
 };
 
 class SharedObject {

@@ -9,6 +9,7 @@
 #include "base/code_probe.h"
 #include "metadata/scan.h"
 #include "metadata/state/backup/backup_claims.h"
+#include "metadata/state/feature_level.h"
 
 namespace walrus::backup {
 namespace {
@@ -208,6 +209,11 @@ io::Flow<std::optional<Status>> Uploader::upload(storage::SegmentKey key) {
   const auto kept = indexes_.find(key);
   SegmentUpload upload(context_, limit_, key.partition, *segment, *end, std::bind_front(&Uploader::read, this, key),
                        kept != indexes_.end() ? kept->second : SharedBytes());
+  if (view->level() >= metadata::kProducerSnapshotLevel) {
+    // The records matter more than their producers. A restore that finds no snapshot says so.
+    auto producers = co_await shard_.producers(key.partition, *end);
+    if (producers) upload.add_producers(*std::move(producers));
+  }
   // A checkpoint has the metadata level at which it began, and older programs go by that level.
   const bool may_share = view->level() >= metadata::kSharedObjectsLevel &&
                          view->backup().state.in_flight() > view->budget_since() && !segment->sealed() &&

@@ -26,6 +26,8 @@ struct ShardParts {
   sealed::SealedReader& reader;
   leader::LeaderClient& leader;
   std::function<bool(std::string_view partition)> owns;
+  /// The partition's producer snapshot in its stored form, as of this offset or a later one.
+  std::function<io::Flow<Result<std::string>>(PartitionId, Offset min_end)> producers;
 };
 
 class Uploader {

@@ -6,11 +6,15 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "metadata/state/feature_level.h"
 
 namespace walrus::controller {
 namespace {
 
 constexpr std::size_t kEvictionsAtATime = 500;
+// A node before kProducerSnapshotLevel learns its producers from this much of the log, unless that is evicted.
+constexpr std::uint64_t kOldWindowRecords = 65'536;
+constexpr std::size_t kOldWindowSegments = 64;
 
 std::vector<Evictable> evictable_of(const metadata::View& view, const metadata::PartitionInfo& partition,
                                     const PassedTime& time) {
@@ -29,8 +33,9 @@ std::vector<Evictable> evictable_of(const metadata::View& view, const metadata::
     const metadata::SegmentInfo& segment = segments[i];
     if (segment.evicted || !segment.evictable() || segment.base >= stable) continue;
     const std::uint64_t age_ms = time.ms_since(segments[i + 1].opened().value());
-    const bool in_window = partition.last().base - segment.end < limits::kProducerWindowRecords &&
-                           segments.size() - 1 - i <= limits::kProducerWindowSegments;
+    const bool in_window = view.level() < metadata::kProducerSnapshotLevel &&
+                           partition.last().base - segment.end < kOldWindowRecords &&
+                           segments.size() - 1 - i <= kOldWindowSegments;
     if (!in_window || age_ms >= kRetryMs) found.push_back({partition.id, &segment, age_ms, later_bytes});
   }
   return found;

@@ -109,6 +109,10 @@ bool FileDeletion::delete_dropped(PartitionId partition, const metadata::Partiti
   for (const storage::SegmentKey& key : *keys) {
     if (listed != nullptr && !listed->has_left_nodes(key.segment)) continue;
     if (steps_left_ == 0) return false;
+    if (listed != nullptr && !shard_.may_delete(key)) {
+      run_soon(DeletionContext::kRoundDelay);
+      return false;
+    }
     --steps_left_;
     shard_.before_delete(key);
     shard_.replicas.forget(key);

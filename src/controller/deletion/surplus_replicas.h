@@ -36,6 +36,8 @@ struct DeletionContext {
   std::function<bool(std::string_view partition)> owns;
   std::function<void(storage::SegmentKey)> before_delete;  ///< ends other work on the segment
   std::function<io::Flow<Surplus>(storage::SegmentKey)> check_surplus;
+  /// False while the producers of a dropped segment are being saved.
+  std::function<bool(storage::SegmentKey)> may_delete = [](storage::SegmentKey) { return true; };
 
   /// The delay after a change of the metadata, in which leaders and readers close the files.
   static constexpr auto kCloseDelay = std::chrono::milliseconds(100);

@@ -56,7 +56,9 @@ std::vector<DescribeProducersResponse::Producer> producers_in(const peer::Produc
     producers.push_back({.id = static_cast<std::int64_t>(state.id()),
                          .epoch = static_cast<std::int32_t>(state.epoch()),
                          .last_sequence = static_cast<std::int32_t>(sequence_after(state.next(), kSequences - 1)),
-                         .last_timestamp_ms = now_ms - static_cast<std::int64_t>(state.silent_ms()),
+                         .last_timestamp_ms = state.has_last_timestamp_ms()
+                                                  ? state.last_timestamp_ms()
+                                                  : now_ms - static_cast<std::int64_t>(state.silent_ms()),
                          .transaction_start = open.contains(state.id()) ? open[state.id()] : -1});
   }
   std::ranges::sort(producers, {}, &DescribeProducersResponse::Producer::id);

@@ -23,9 +23,11 @@ class Message;
 namespace walrus::metadata {
 
 /// The highest level that this program supports.
-inline constexpr std::uint32_t kKnownLevel = 10;
+inline constexpr std::uint32_t kKnownLevel = 11;
 /// From this level on no node can go back to a program that does not know the WAL's reference entries.
 inline constexpr std::uint32_t kWalBypassLevel = 6;
+/// From this level on all nodes keep producer snapshots, and uploads have one (docs/internals/adr/0072).
+inline constexpr std::uint32_t kProducerSnapshotLevel = 11;
 
 /// The error text for a node whose program knows only lower levels than the cluster's.
 std::string newer_program_needed(std::uint32_t active, std::uint32_t known);

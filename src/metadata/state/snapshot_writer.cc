@@ -155,6 +155,7 @@ raft::SnapshotSteps write_snapshot(std::shared_ptr<const Draft> state) {
     write_producers(from, to);
     to.set_level(from.level());
     to.set_budget_since(from.budget_since());
+    to.set_producer_snapshots_since(from.producer_snapshots_since());
   }));
   tables.push_back(
       in_parts(View::kStripes, [&from](std::size_t i, Snapshot& to) { write_consumer_groups(from.stripe(i), to); }));

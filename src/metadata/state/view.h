@@ -237,6 +237,8 @@ class View {
   const Usage& counted_usage() const { return usage_; }
   /// The Raft index at which the level reached kBudgetLevel. Earlier uses of work queues and configs are not known.
   Version budget_since() const { return budget_since_; }
+  /// The Raft index at which the level reached kProducerSnapshotLevel; 0 below that level.
+  Version producer_snapshots_since() const { return producer_snapshots_since_; }
   /// True when no partition and no producer differs between the two views. Positions of groups do not count.
   bool same_partitions(const View& other) const { return ids_ == other.ids_; }
 
@@ -262,6 +264,7 @@ class View {
   std::size_t compacted_topics_ = 0;
   Usage usage_;
   Version budget_since_ = 0;
+  Version producer_snapshots_since_ = 0;
   std::shared_ptr<const std::map<NodeId, NodeInfo>> nodes_;
   std::shared_ptr<const std::map<PartitionId, DeletedPartition>> deleted_;
   std::shared_ptr<const SegmentsLed> segments_led_ = std::make_shared<const SegmentsLed>();

@@ -80,6 +80,7 @@ Status LocalSegment::append(SharedBytes batch) {
   WALRUS_TRY(bypass_.append({shared_from_this(), wal::EntryKind::kBatch, key_, base_, end_.location.position, batch,
                              sync, header.last_offset_delta + 1, vital_}));
   logged_ = true;
+  const std::string_view bytes = batch.view();
   tail_.add(end_, std::move(batch));
   if (end_.location.position == 0) first_ms_ = header.first_timestamp_ms;
   end_ = {.location = {header.end_offset(), end_.location.position + header.size},
@@ -87,6 +88,7 @@ Status LocalSegment::append(SharedBytes batch) {
           .latest_ms = std::max(end_.latest_ms, header.max_timestamp_ms)};
   if (header.transactional()) transactional_end_ = end();
   if (!sync_.always() && context_->options.sync.always() && transactional_end_ <= durable_.offset) count_as_durable();
+  if (context_->observer != nullptr && !is_copy()) context_->observer->on_append(key_, base_, header, bytes);
   return {};
 }
 

@@ -46,7 +46,8 @@ struct SegmentContext {
   std::shared_ptr<WriteBuffers> buffers = std::make_shared<WriteBuffers>();
   io::DiskQueue queue{loop, options.scheduler};
   ReadCache read_cache{loop, options.read_cache_bytes};
-  Status takes_appends = {};  ///< ShardStore::refuse_appends()
+  Status takes_appends = {};           ///< ShardStore::refuse_appends()
+  AppendObserver* observer = nullptr;  ///< ShardStore::observe_appends()
   bool gone = false;
 };
 

@@ -201,7 +201,7 @@ class EvictionWorkload : public Workload {
     const auto kept = [this]() -> std::string {
       for (const std::string& topic : run_.records->topics()) {
         const metadata::PartitionPtr partition = run_.cluster.newest_view()->find_partition(topic);
-        const bool is_due = partition->segments.size() > limits::kProducerWindowSegments + 1;
+        const bool is_due = partition->last().base > partition->segments.front().base;
         if (is_due && !partition->segments.front().evicted) return fmt::format("L2: nothing of {} is evicted", topic);
       }
       return {};

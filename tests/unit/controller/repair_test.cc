@@ -44,6 +44,26 @@ TEST_F(RepairTest, AReplicaThatLaggedAtTheSealIsCompletedAndListed) {
   EXPECT_EQ(worker(4).counters.copies_made, 0u) << "nobody else felt called";
 }
 
+TEST_F(RepairTest, OnlyWhatWasCopiedIsReadBack) {
+  seal(3, {1, 2});
+  write(3, 3);
+  const std::uint64_t kept = copy(3)->bytes();
+  start_repair();
+  run_for(1s);
+  EXPECT_THAT(holders(), ElementsAre(1, 2, 3));
+  EXPECT_EQ(copy(3)->bytes_read(), copy(3)->bytes() - kept);
+}
+
+TEST_F(RepairTest, AllIsReadBackIfAnotherCopyIsAboutToBeDeleted) {
+  seal(3, {1, 2});
+  write(3, 3);
+  drain(2);
+  start_repair();
+  run_for(2s);
+  EXPECT_THAT(holders(), ElementsAre(1, 3, 4));
+  EXPECT_GE(copy(3)->bytes_read(), copy(3)->bytes());
+}
+
 TEST_F(RepairTest, WhatAReplicaHasBeyondTheEndIsCut) {
   seal(3, {1, 2});
   write(3, 12);

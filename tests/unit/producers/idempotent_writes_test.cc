@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "producers/producer_history.h"
 #include "protocol/record.h"
 #include "tests/unit/broker/broker_fixture.h"
 
@@ -189,44 +188,27 @@ TEST_F(ProducersTest, PlainPutsInBetweenChangeNothing) {
   }
 }
 
-TEST_F(ProducersTest, AWriteWaitsUntilEarlierBatchesCanBeRead) {
+TEST_F(ProducersTest, TheNextLeaderGetsTheProducersBeforeAWriteNeedsThem) {
   const ProducerStamp stamp = hello(1, "billing");
   const std::size_t old_leader = leader();
   for (std::uint32_t i = 0; i < 10; ++i) ASSERT_EQ(write(1, at(stamp, i)), "OK " + std::to_string(i));
   ASSERT_NE(leader(), old_leader);
   network_.cut(NodeId(old_leader));  // the only holder
+  EXPECT_EQ(write(leader(), at(stamp, 9)), "OK 9");
+}
+
+TEST_F(ProducersTest, AWriteWaitsUntilEarlierBatchesCanBeRead) {
+  const ProducerStamp stamp = hello(1, "billing");
+  const std::size_t old_leader = leader();
+  network_.cut(NodeId(old_leader));  // the only holder
+  for (std::uint32_t i = 0; i < 10; ++i) ASSERT_EQ(write(old_leader, at(stamp, i)), "OK " + std::to_string(i));
+  ASSERT_NE(leader(), old_leader);
   const std::uint64_t slot = send(leader(), at(stamp, 9));
   wait();
   EXPECT_FALSE(client_->answers.contains(slot));
   network_.heal(NodeId(old_leader));
   for (int i = 0; i < 3; ++i) wait();
   EXPECT_EQ(client_->answers[slot], "OK 9");
-}
-
-/// One node, without the producer tables that it had before a restart.
-class RestartedTest : public BrokerTest {
- protected:
-  RestartedTest() : BrokerTest(1, 10) {}
-};
-
-TEST_F(RestartedTest, TheWindowBeginsAfterASegmentWhoseOnlyCopyIsDamaged) {
-  create("logs");
-  for (int i = 0; i < 12; ++i) put(1, "logs", "x"), settle();
-  const metadata::PartitionPtr topic = cluster_.view()->find_partition("logs");
-  ASSERT_EQ(topic->segments.size(), 2u);
-  segment(1, *topic, 0)->refuse_reads(fail(ErrorCode::kCorrupt));
-  sealed::SealedReader reader(node(1).store, node(1).metadata, node(1).transport, NodeId(1));
-  const auto open = [&](Offset from, storage::BatchesDone done) {
-    segment(1, *topic, 1)->read(from, Offset(12), 1 << 20, std::move(done));
-  };
-  std::optional<Result<producers::ProducerTable>> table;
-  std::make_shared<producers::ProducerHistory>(loop_, reader, node(1).metadata, topic, Offset(12), open)
-      ->read([&](auto read) { table = std::move(read); });
-  settle();
-  ASSERT_TRUE(table && *table);
-  const std::uint64_t before = topic->last().epoch.value() - 1;
-  EXPECT_EQ((*table)->check({.id = ProducerId(5), .epoch = 0, .sequence = 3}, 1, before).error().code,
-            ErrorCode::kUnknownProducer);
 }
 
 TEST_F(ProducersTest, ADamagedOnlyCopyOnAnotherNodeIsReportedAsDamaged) {
@@ -257,18 +239,17 @@ TEST_F(ProducersTest, AfterARollThePreviousLeaderIsAskedInsteadOfTheLog) {
   EXPECT_EQ(write(1, at(stamp, 12)), "ERR out of sequence: 11 is the next");
 }
 
-TEST_F(ProducersTest, AProducerThatWasSilentForTooLongNeedsANewEpoch) {
+TEST_F(ProducersTest, AProducerStaysKnownWhileOthersFillManySegments) {
   const ProducerStamp silent = hello(1, "silent");
   EXPECT_EQ(write(1, at(silent, 0)), "OK 0");
-  for (std::size_t i = 0; segments() <= limits::kProducerWindowSegments + 1; ++i) {
+  for (std::size_t i = 0; segments() <= 70; ++i) {
     ASSERT_LT(i, 2000u);
     put(1, "logs", "x");
     if (i % 10 == 9) wait();
   }
-  EXPECT_EQ(write(1, at(silent, 1)), "ERR unknown producer: start again with PRODUCER");
-  EXPECT_EQ(write(1, at(silent, 0)), "ERR unknown producer: start again with PRODUCER") << "would be there twice";
-  const ProducerStamp again = hello(1, "silent");
-  EXPECT_TRUE(write(1, at(again, 0)).starts_with("OK "));
+  EXPECT_EQ(write(1, at(silent, 0)), "OK 0");
+  EXPECT_EQ(write(1, at(silent, 2)), "ERR out of sequence: 1 is the next");
+  EXPECT_TRUE(write(1, at(silent, 1)).starts_with("OK "));
 }
 
 class Fences : public ProducersTest {

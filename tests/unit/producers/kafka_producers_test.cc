@@ -6,15 +6,11 @@
 #include <random>
 #include <set>
 
-#include "base/log.h"
 #include "io/sim/sim_loop.h"
 #include "peer.pb.h"
 #include "producers/kafka_producer_ids.h"
-#include "producers/partition_producers.h"
 #include "producers/producer_table.h"
 #include "tests/fakes/fake_metadata.h"
-#include "tests/fakes/fake_store.h"
-#include "tests/fakes/fake_transport.h"
 
 namespace walrus::producers {
 namespace {
@@ -139,86 +135,16 @@ TEST_F(KafkaProducers, AreJudgedAsKafkaDoes) {
   for (const auto& [verdict, times] : seen) EXPECT_GT(times, 50) << verdict;
 }
 
-class KafkaProducersOfALeader : public testing::Test {
- protected:
-  static PartitionId create_topic(testing_fakes::FakeMetadata& cluster) {
-    cluster.add_node(NodeId(1));
-    metadata::Command command;
-    command.mutable_create_topic()->set_name("logs");
-    EXPECT_TRUE(cluster.apply(command).status);
-    return cluster.view()->find_partition("logs")->id;
-  }
-  /// "new", the offset of a repetition, or the refusal.
-  std::string write(std::uint64_t producer, std::uint32_t sequence = 0) {
-    const auto found = topic_->check(stamp_of(producer, 0, sequence), 1);
-    if (!found) return std::string(error_text(found.error().code));
-    if (*found) return std::to_string((*found)->value());
-    topic_->note(stamp_of(producer, 0, sequence), 1, Offset(next_++));
-    return "new";
-  }
-
-  io::SimWorld world_{1};
-  io::SimLoop& loop_ = world_.make_loop("node");
-  testing_fakes::FakeMetadata cluster_;
-  const PartitionId id_ = create_topic(cluster_);
-  testing_fakes::FakeMetadataClient metadata_{cluster_, loop_};
-  testing_fakes::FakeNetwork network_;
-  testing_fakes::FakeTransport transport_{network_, NodeId(1), loop_};
-  testing_fakes::FakeStore store_;
-  sealed::SealedReader reader_{store_, metadata_, transport_, NodeId(1)};
-  ProducerHandover handover_{loop_, transport_, metadata_, NodeId(1)};
-  std::unique_ptr<PartitionProducers> topic_ = std::make_unique<PartitionProducers>(
-      loop_, reader_, handover_, metadata_, id_, Offset(0), ProducerHistory::ReadOpen());
-  std::uint64_t next_ = 0;
-};
-
-TEST_F(KafkaProducersOfALeader, AreRememberedForADay) {
-  ASSERT_EQ(write(1), "new");
-  world_.run_for(limits::kKafkaProducerLife - 1s);
-  topic_->forget_silent();
-  EXPECT_EQ(write(1), "0");
-  world_.run_for(2s);
-  topic_->forget_silent();
-  EXPECT_EQ(handover_.kafka_producers(), 0u);
-}
-
-TEST_F(KafkaProducersOfALeader, AreRefusedAtTheBoundUntilOneCannotRetryAnyMore) {
-  constexpr std::uint64_t kOneMore = limits::kMaxKafkaProducers;
-  for (std::uint64_t id = 0; id < limits::kMaxKafkaProducers; ++id) ASSERT_EQ(write(id), "new");
-  EXPECT_EQ(write(kOneMore), error_text(ErrorCode::kTooManyProducers));
-  EXPECT_EQ(write(0), "0");
-  world_.run_for(limits::kKafkaProducerRetryTime);
-  EXPECT_EQ(write(0, 1), "new");
-  EXPECT_EQ(write(kOneMore, 1), error_text(ErrorCode::kUnknownProducer)) << "its first batch was refused";
-  EXPECT_EQ(write(kOneMore), "new");
-  EXPECT_EQ(write(0), "0") << "another one has made room";
-  EXPECT_EQ(handover_.kafka_producers(), limits::kMaxKafkaProducers);
-}
-
-TEST_F(KafkaProducersOfALeader, HaveAFewPlacesWhenOtherTopicsFillTheShard) {
-  handover_.kafka_producers() = limits::kMaxShardKafkaProducers;
-  for (std::uint64_t id = 0; id < limits::kMinKafkaProducers; ++id) ASSERT_EQ(write(id), "new");
-  EXPECT_EQ(write(1000), error_text(ErrorCode::kTooManyProducers));
-  topic_.reset();
-  EXPECT_EQ(handover_.kafka_producers(), limits::kMaxShardKafkaProducers) << "the topic has left";
-}
-
-TEST_F(KafkaProducersOfALeader, ThatCannotBeReadAreLoggedOnce) {
-  int reads = 0;
-  topic_ = std::make_unique<PartitionProducers>(loop_, reader_, handover_, metadata_, id_, Offset(1),
-                                                [&reads](Offset, storage::BatchesDone done) {
-                                                  ++reads;
-                                                  done(fail(ErrorCode::kUnavailable));
-                                                });
-  int lines = 0;
-  log::redirect([&lines](log::Level, std::string_view line) { lines += line.contains("cannot be read") ? 1 : 0; });
-  for (int retry = 0; retry < 10; ++retry) {
-    EXPECT_EQ(write(1), error_text(ErrorCode::kUnavailable));
-    world_.run_for(100ms);
-  }
-  log::redirect(nullptr);
-  EXPECT_EQ(reads, 10);
-  EXPECT_EQ(lines, 1);
+TEST_F(KafkaProducers, KeepTheirBatchesBeforeATruncation) {
+  for (std::uint32_t i = 0; i < 7; ++i) write(stamp_of(1, 0, i), 1);
+  write(stamp_of(2, 0, 0), 1);
+  table_.truncate(Offset(105));
+  EXPECT_EQ(judge(stamp_of(1, 0, 4), 1), "104");
+  EXPECT_EQ(judge(stamp_of(1, 0, 5), 1), "next");
+  EXPECT_FALSE(table_.knows(stamp_of(2, 0, 0).id));
+  EXPECT_TRUE(table_.skips_ahead_since(stamp_of(1, 0, 7), Offset(105)));
+  EXPECT_FALSE(table_.skips_ahead_since(stamp_of(1, 0, 7), Offset(104)));
+  EXPECT_FALSE(table_.skips_ahead_since(stamp_of(1, 0, 0), Offset(105)));
 }
 
 TEST(KafkaProducerIds, AreUniqueAcrossShardsAndNodes) {

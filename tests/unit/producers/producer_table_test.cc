@@ -115,6 +115,14 @@ TEST_F(Producers, AnUnknownProducerFromBeforeTheHorizonNeedsANewEpoch) {
   EXPECT_EQ(refusal(stamp(7, 1, 0), 1), ErrorCode{});
 }
 
+TEST_F(Producers, OneThatAFollowerDropsBeforeItsViewHasItCannotWriteTwice) {
+  registered_ = ProducerTable::kUnknownRegistration;
+  for (std::uint64_t id = 0; id <= limits::kMaxPartitionProducers; ++id) write(stamp(id, 0, 0), 1);
+  table_.bound_registrations(70);
+  EXPECT_FALSE(table_.check(stamp(0, 0, 0), 1, 70));
+  EXPECT_TRUE(table_.check(stamp(0, 1, 0), 1, 71));
+}
+
 TEST_F(Producers, TheProducerWithTheOldestBatchIsDroppedFirst) {
   for (std::uint64_t id = 1; id <= limits::kMaxPartitionProducers; ++id) write(stamp(id, 0, 0), 1), ++registered_;
   write(stamp(1, 0, 1), 1);

@@ -81,6 +81,9 @@ struct Bucket : ColdSource {
     asked += 'B';
     status ? done(storage::Batches{batch_at(from)}) : done(fail(status.error()));
   }
+  io::Flow<Result<SharedBytes>> read_producers(std::shared_ptr<const metadata::Upload>) override {
+    co_return fail(ErrorCode::kCorrupt);
+  }
   bool must_wait(const metadata::SegmentInfo&, Offset, io::Task) override { return false; }
   void find_time(const metadata::SegmentInfo&, std::int64_t timestamp_ms, storage::OffsetDone done) override {
     asked += 'B';

@@ -51,11 +51,10 @@ class Transactions : public testing::Test {
   /// Starts a leader that knows nothing but the log and the metadata.
   void start_leader() {
     leader_.reset();
-    producers_.emplace(loop_, sealed_, handover_, leaders_view_, partition_->id, Offset(log_.size()),
-                       [this](Offset from, storage::BatchesDone done) {
-                         readable_ ? done(storage::Batches{log_.at(from.value())})
-                                   : done(fail(ErrorCode::kUnavailable));
-                       });
+    producers_.reset();
+    shard_.emplace(producers::Context{loop_, store_, leaders_view_, transport_, sealed_, NodeId(1)},
+                   [](std::string_view) { return true; });
+    producers_.emplace(*shard_, segment().key());
     leader_.emplace(loop_, leaders_view_, *producers_, leaders_proposer_,
                     Participant::Log{.partition = partition_->id,
                                      .epoch = partition_->last().epoch,
@@ -63,10 +62,13 @@ class Transactions : public testing::Test {
                                      .high_watermark = [this] { return high_watermark_; },
                                      .last_stable_moved = [] {}});
   }
+  testing_fakes::FakeSegment& segment() {
+    return *store_.find(store_.open_segment({partition_->id, SegmentId(0)}, Offset(0)).value()->key());
+  }
   Result<Offset> append(std::string batch) {
     if (!writable_) return fail(ErrorCode::kOverloaded);
     storage::set_base_offset(batch, Offset(log_.size()));
-    log_.emplace_back(std::move(batch));
+    WALRUS_TRY(segment().append(log_.emplace_back(std::move(batch))));
     return Offset(log_.size() - 1);
   }
   void follow() {
@@ -115,7 +117,6 @@ class Transactions : public testing::Test {
   }
   /// Writes as a client of transaction protocol v2.
   void write(Client& client) {
-    constexpr std::size_t kLowAttributesAt = 22;
     client.ticket = admit(client, true).value();
     leader_->follow();
     ASSERT_TRUE(leader_->check(client.stamp(), client.ticket));
@@ -123,8 +124,10 @@ class Transactions : public testing::Test {
     builder.add("x", 0);
     builder.set_producer(client.stamp());
     std::string batch = builder.finish(Offset());
-    batch[kLowAttributesAt] = static_cast<char>(storage::kTransactionalBit);
-    leader_->note(client.producer.id, append(std::move(batch)).value());
+    storage::BatchHeader header = *storage::parse_batch_header(batch);
+    header.attributes |= storage::kTransactionalBit;
+    storage::store_batch_header(batch, header);
+    leader_->note(append(std::move(batch)).value());
   }
   void end(Client& client, bool commit, const std::optional<Coordinator::Origin>& v1 = {}) {
     client.producer = await<Result<metadata::ProducerEpoch>>([&](auto done) {
@@ -145,7 +148,7 @@ class Transactions : public testing::Test {
   testing_fakes::FakeNetwork network_;
   testing_fakes::FakeTransport transport_{network_, NodeId(1), loop_};
   sealed::SealedReader sealed_{store_, leaders_view_, transport_, NodeId(1)};
-  producers::ProducerHandover handover_{loop_, transport_, leaders_view_, NodeId(1)};
+  std::optional<producers::ShardProducers> shard_;
   std::optional<producers::PartitionProducers> producers_;
   std::optional<Participant> leader_;
 
@@ -153,7 +156,6 @@ class Transactions : public testing::Test {
   std::vector<SharedBytes> log_;
   Offset high_watermark_;
   bool writable_ = true;
-  bool readable_ = true;
   std::uint64_t requests_ = 0;
   io::FlowSet flows_;
 };
@@ -256,12 +258,12 @@ TEST_F(Transactions, ANewLeaderReadsWhereTheyLieAndWritesOnlyTheMissingMarkers) 
   end(x, false);
   follow();
   end(y, true);
-  readable_ = false;
+  segment().refuse_reads(fail(ErrorCode::kUnavailable));
   start_leader();
   replicate();
   EXPECT_FALSE(leader_->knows_last_stable());
   EXPECT_EQ(last_stable(), 0U);
-  readable_ = true;
+  segment().refuse_reads({});
   follow();
   replicate();
   EXPECT_TRUE(leader_->knows_last_stable());

@@ -225,6 +225,9 @@ Status raise_level(Draft& draft, const RaiseLevel& command) {
   }
   if (draft.level() < kTruncationsLevel && command.level() >= kTruncationsLevel) begin_recording_truncations(draft);
   if (draft.level() < kBudgetLevel && command.level() >= kBudgetLevel) draft.set_budget_since(draft.version());
+  if (draft.level() < kProducerSnapshotLevel && command.level() >= kProducerSnapshotLevel) {
+    draft.set_producer_snapshots_since(draft.version());
+  }
   draft.set_level(command.level());
   return {};
 }
