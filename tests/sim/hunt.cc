@@ -33,6 +33,9 @@ std::vector<std::string> workloads_for(std::string_view name) {
   if (name == "roll-to-full-node") return {"full-disks"};
   if (is_among(name, PlantedBug::kShortFileIsTrusted, PlantedBug::kMemberKeepsItsId)) return {"bad-files"};
   if (is_among(name, PlantedBug::kReplicaSkipsRestartWait, PlantedBug::kRaftSkipsRestartWait)) return {"lost-writes"};
+  if (is_among(name, PlantedBug::kQuietProducerIsForgotten, PlantedBug::kBatchOvertakesFailedOne)) {
+    return {"quiet-producers"};
+  }
   return {"records"};
 }
 

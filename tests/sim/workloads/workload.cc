@@ -35,6 +35,8 @@ constexpr auto kKinds = std::to_array<WorkloadKind>({
     {"consumer-groups", "members of a group of KIP-848 come and go", consumer_groups_workload, "records", 6},
     {"share-groups", "workers of a share group accept, release and renew", share_groups_workload, "records", 6},
     {"transactions", "producers of both protocols, zombies, offsets, committed readers", transactions_workload, "", 6},
+    {"quiet-producers", "idempotent Kafka producers are silent while segments roll and are trimmed",
+     quiet_producers_workload, "", 6},
     {"upgrade", "the nodes begin at a released level of the metadata, and are upgraded one by one", upgrade_workload,
      "", 2, add_upgrades},
     {"mirror", "a second cluster, with faults of its own, copies all topics and offsets, and promotes them",

@@ -79,6 +79,7 @@ std::unique_ptr<Workload> consumer_groups_workload(SimRun& run);
 std::unique_ptr<Workload> share_groups_workload(SimRun& run);
 std::unique_ptr<Workload> compaction_workload(SimRun& run);
 std::unique_ptr<Workload> transactions_workload(SimRun& run);
+std::unique_ptr<Workload> quiet_producers_workload(SimRun& run);
 std::unique_ptr<Workload> mirror_workload(SimRun& run);
 std::unique_ptr<Workload> mirror_failovers_workload(SimRun& run);
 std::unique_ptr<Workload> backup_workload(SimRun& run);
