@@ -56,6 +56,7 @@ Coordinator::Coordinator(io::Loop& loop, metadata::MetadataClient& metadata, io:
       self_(self),
       owns_(std::move(owns)),
       writer_(loop, metadata),
+      scan_(loop, metadata, std::bind_front(&Coordinator::open_or_unload, this)),
       sweep_(loop.after(kSweepInterval / kSweepSteps, [this] { sweep(); })) {}
 
 Coordinator::~Coordinator() = default;
@@ -452,15 +453,13 @@ void Coordinator::unload_idle(io::Duration unused_for) {
 
 void Coordinator::sweep() {
   sweep_ = loop_.after(kSweepInterval / kSweepSteps, [this] { sweep(); });
-  const std::size_t step = sweep_steps_++ % kSweepSteps;
-  if (step + 1 == kSweepSteps) unload_idle(kIdleTime);
-  const metadata::ViewPtr view = metadata_.view();
-  for (std::size_t stripe = step; stripe < metadata::View::kStripes; stripe += kSweepSteps) {
-    for (const auto& [name, group] : view->stripe(stripe).consumer_groups) {
-      const bool forgotten = group->members > 0 && owns_(name) && !groups_.contains(name);
-      if (forgotten && check_coordinator(name) == GroupError::kNone) open_and_run(name, [](Group*, GroupError) {});
-    }
-  }
+  if (++sweep_steps_ % kSweepSteps == 0) unload_idle(kIdleTime);
+  scan_.tick();
+}
+
+void Coordinator::open_or_unload(const std::string& name, const std::shared_ptr<void>& until_open) {
+  // Without contact this unloads an open group, so that the outage does not count against its sessions.
+  if (owns_(name)) open_and_run(name, [until_open](Group*, GroupError) {});
 }
 
 void Coordinator::take_over(const peer::GroupHandover& handover, Done done) {

@@ -7,7 +7,8 @@
 // if two nodes both act as coordinator, the older one can neither commit offsets nor begin a generation.
 //
 // The members are recorded with each generation, and again with their assignments, so the next coordinator continues
-// with them even after a crash. On a clean stop the next coordinators open the groups immediately.
+// with them even after a crash. It opens the group without waiting for a request (GroupScan), and every member then
+// has a whole session to find it. On a clean stop the next coordinators open the groups immediately.
 //
 // Errors: kNotCoordinator, the client must find the coordinator again; also returned while this node is cut off from
 // the Raft leader · kCoordinatorNotAvailable, the client must retry · for a request that does not fit the GroupBudget,
@@ -28,6 +29,7 @@
 
 #include "consumer_groups/change_writer.h"
 #include "consumer_groups/group_budget.h"
+#include "consumer_groups/group_scan.h"
 #include "consumer_groups/membership.h"
 #include "io/callback_guard.h"
 #include "io/loop.h"
@@ -124,6 +126,7 @@ class Coordinator {
   void unload_idle(io::Duration unused_for);
   /// Unloads idle groups, and opens those that have members in the metadata but are not open here.
   void sweep();
+  void open_or_unload(const std::string& name, const std::shared_ptr<void>& until_open);
   void hand_over(const Group& group, std::shared_ptr<void> until_done);
 
   io::Loop& loop_;
@@ -136,6 +139,7 @@ class Coordinator {
   io::TimePoint next_unloading_{};  // while groups_ is full
   bool stopping_ = false;
   ChangeWriter writer_;
+  GroupScan scan_;
   std::size_t sweep_steps_ = 0;
   io::Timer sweep_;
   io::CallbackGuard guard_;
