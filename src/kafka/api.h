@@ -22,6 +22,7 @@
 #include "io/flow_set.h"
 #include "io/loop.h"
 #include "io/shard_directory.h"
+#include "kafka/departed_nodes.h"
 #include "kafka/fetch_session.h"
 #include "kafka/produce_order.h"
 #include "kafka/responder.h"
@@ -106,6 +107,7 @@ struct Context {
   /// In all share sessions of the shard.
   std::shared_ptr<std::size_t> share_session_partitions = std::make_shared<std::size_t>(0);
   std::shared_ptr<ShareSessionIndex> share_sessions = std::make_shared<ShareSessionIndex>();
+  std::shared_ptr<DepartedNodes> departed_nodes = std::make_shared<DepartedNodes>(loop, metadata);
   /// Requests of the shard that go on when their client disconnects (handlers/items.h).
   std::shared_ptr<std::size_t> changes_in_flight = std::make_shared<std::size_t>(0);
   const io::ShardDirectory<const Context>* shards = nullptr;  ///< of the node; may be null

@@ -44,7 +44,13 @@ class Description {
   bool may_see(std::string_view topic) const { return caller_.may(Operation::kDescribe, Resource::kTopic, topic); }
 
   MetadataResponse without_topics() const {
-    return {.nodes = brokers_, .cluster_id = view_->cluster_id().hex(), .controller = broker_id(context_.self)};
+    MetadataResponse response{
+        .nodes = brokers_, .cluster_id = view_->cluster_id().hex(), .controller = broker_id(context_.self)};
+    for (const NodeId node : std::views::keys(view_->nodes())) {
+      if (node == context_.self || view_->is_up(node) || !context_.departed_nodes->contains(node)) continue;
+      if (auto broker = find_broker(context_, caller_, *view_, node)) response.nodes.push_back(*std::move(broker));
+    }
+    return response;
   }
 
   /// Returns the topic, or null with the reason in `error`.

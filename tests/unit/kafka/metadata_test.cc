@@ -61,6 +61,23 @@ TEST_F(KafkaMetadata, NamesNoLeaderWhileAPartitionCannotBeWrittenTo) {
   EXPECT_EQ(partition.offline, std::vector<std::int32_t>{1});
 }
 
+TEST_F(KafkaMetadata, ListsANodeForAMomentAfterItWentDown) {
+  cluster_.add_node(NodeId(2));
+  cluster_.raise_level();
+  metadata::Command listener;
+  listener.mutable_set_listener()->set_node_id(2);
+  listener.mutable_set_listener()->set_disk_id(metadata::uuid_bytes(Uuid(2, 2)));
+  listener.mutable_set_listener()->set_kafka_address("host2:9092");
+  ASSERT_TRUE(cluster_.apply(listener).status);
+  for (const auto state : {metadata::NodeState::kDown, metadata::NodeState::kUp, metadata::NodeState::kDown}) {
+    set_state(2, state);
+    world_.run_for(DepartedNodes::kListedFor - std::chrono::seconds(1));
+    EXPECT_EQ(ask_for({}).nodes.size(), 2U);
+  }
+  world_.run_for(std::chrono::seconds(1));
+  EXPECT_EQ(ask_for({}).nodes.size(), 1U);
+}
+
 TEST_F(KafkaMetadata, CreatesNoTopicThatIsInternalToKafka) {
   EXPECT_EQ(ask_for(named("__consumer_offsets")).topics[0].error, KafkaError::kUnknownTopicOrPartition);
   EXPECT_EQ(cluster_.view()->topic_count(), 0U);
