@@ -59,8 +59,10 @@ bool has_live_producers(const Context& context, const metadata::View& view, cons
          segment.latest_ms > context.loop.wall_ms() - context.life / std::chrono::milliseconds(1);
 }
 
-bool has_snapshot_in_bucket(const Context& context, const metadata::SegmentInfo& segment) {
-  return context.reader.cold_source() != nullptr && segment.fully_uploaded() && segment.upload->producers_bytes() > 0;
+/// Whether the segment's upload ends at this offset, and has a snapshot.
+bool has_snapshot_in_bucket(const Context& context, const metadata::SegmentInfo& segment, Offset at) {
+  return context.reader.cold_source() != nullptr && segment.upload && segment.uploaded_end() == at &&
+         segment.upload->producers_bytes() > 0;
 }
 
 }  // namespace
@@ -88,10 +90,13 @@ RebuildStart rebuild_start(const Context& context, const metadata::PartitionInfo
   const metadata::Checkpoint& kept = partition.cleaning->producers_from;
   RebuildStart start;
   std::size_t first = segments.size() - 1;
-  for (std::uint64_t bytes = 0; first > 0; --first) {
+  for (std::uint64_t bytes = 0;; --first) {
+    if (has_snapshot_in_bucket(context, segments[first], segments[first].base)) start.uploaded = &segments[first];
+    if (first == 0 || start.uploaded != nullptr) break;
     const metadata::SegmentInfo& before = segments[first - 1];
     if (before.end == before.base) continue;
-    if ((before.remote() || before.end == partition.restored_end) && has_snapshot_in_bucket(context, before)) {
+    if ((before.remote() || before.end == partition.restored_end) &&
+        has_snapshot_in_bucket(context, before, before.end)) {
       start.uploaded = &before;
       break;
     }
@@ -119,7 +124,7 @@ io::Flow<Result<ProducerSnapshot>> download_snapshot(const Context& context, Reb
   WALRUS_CO_ASSIGN(const SharedBytes bytes, co_await context.reader.cold_source()->read_producers(upload));
   WALRUS_CO_ASSIGN(ProducerSnapshot snapshot,
                    ProducerSnapshot::decode(bytes.view(), PartitionId(upload->partition()), context.loop.turn_time()));
-  snapshot.table.truncate(start.uploaded->end);
+  snapshot.table.truncate(Offset(upload->end()));
   snapshot.end = start.position;
   co_return snapshot;
 }

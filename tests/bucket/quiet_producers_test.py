@@ -44,6 +44,22 @@ class QuietProducersTest(DirectoryCase):
         self.assertEqual(self.send(node, 5), (0, 9), "the batches in between may have come after the checkpoint")
         self.assertEqual(self.send(node, 7), (OUT_OF_ORDER, -1))
 
+    def test_it_outlives_restores_of_a_partition_without_records(self):
+        node = self.start("--bucket", self.bucket, *OFTEN)
+        for topic, records in (("sealed", 1), ("open", 10)):
+            self.cli(node, "topic", "create", topic, f"segment_entries={records}")
+            self.assertEqual(self.kafka(node).produce(topic, numbered(0)), (0, 0))
+            self.cli(node, "topic", "trim", topic, "latest")
+        for round_ in ("first", "second"):
+            at = self.await_checkpoint(node)
+            for topic in ("sealed", "open"):
+                self.cli(node, "topic", "restore", topic, "--at", at, "--as", topic + round_)
+                self.assertEqual(self.kafka(node).produce(topic + round_, numbered(0)), (0, 0))
+            self.lose(node)
+            self.assertIn("can be restored", self.cli(node, "bucket", "check", self.bucket))
+            self.again(node, "--restore-from", self.bucket, *OFTEN)
+            self.assertEqual([self.kafka(node).produce(topic, numbered(0)) for topic in ("sealed", "open")], [(0, 0)] * 2)
+
     def test_no_batch_of_an_unknown_producer_overtakes(self):
         client = self.kafka(self.start())
         self.assertEqual(client.produce("t", numbered(3))[0], UNKNOWN_TOPIC)

@@ -80,6 +80,13 @@ Status cut_segments(Snapshot::Topic& partition, const KeptRange& range) {
   open.set_id(next_id);
   open.set_base(range.end());
   open.set_end(range.end());
+  // A partition without records keeps an upload for the sake of its producer snapshot.
+  const metadata::Upload& last = segments.rbegin()->upload();
+  if (partition.segments_size() == 1 && range.end() > 0 && last.producers_bytes() > 0 && last.end() >= range.end()) {
+    *open.mutable_upload() = last;
+    open.mutable_upload()->set_end(range.end());
+    open.mutable_upload()->clear_bytes();
+  }
   partition.set_first_kept(range.start());
   return {};
 }

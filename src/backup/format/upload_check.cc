@@ -66,6 +66,7 @@ io::Flow<Status> UploadCheck::check_indexes(std::span<Segment> segments) {
     const metadata::Upload& upload = each.segment->upload();
     const Result<UploadIndex> index = found[i] ? read_index(upload, *found[i]) : fail(found[i].error());
     each.outcome = index ? note_needs(upload, *index) : fail(index.error());
+    if (upload.end() == each.segment->base()) continue;  // only its producers are needed
     for (std::size_t n = 0; reads_records_ && each.outcome && n < index->size(); ++n) {
       const Extent extent = (*index)[n].extent(upload);
       if (!checked_.emplace(extent.key, extent.position).second) continue;

@@ -93,8 +93,9 @@ io::Flow<Result<UploadIndex>> download_index(object_store::Bucket& bucket, metad
 }
 
 Result<UploadIndex> read_index(const metadata::Upload& upload, SharedBytes bytes) {
+  const bool has_only_producers = bytes.view() == kIndexMagic && upload.bytes() == 0 && upload.producers_bytes() > 0;
   UploadIndex index(std::move(bytes));
-  if (index.size() > 0 && index[index.size() - 1].end >= Offset(upload.end())) return index;
+  if (has_only_producers || (index.size() > 0 && index[index.size() - 1].end >= Offset(upload.end()))) return index;
   return fail(ErrorCode::kCorrupt, DataName::index_of(upload).key() + " is not the index of this segment");
 }
 

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 
+#include "metadata/state/feature_level.h"
 #include "metadata/state/transactions/transactions.h"
 
 namespace walrus::backup {
@@ -60,6 +61,13 @@ bool update_partition(metadata::Snapshot::Topic& frozen, const metadata::Partiti
   return hopeful;
 }
 
+bool awaits_producers(const metadata::Snapshot::Topic& frozen, const metadata::PartitionInfo& partition,
+                      const metadata::StoredCheckpoint::Range& range) {
+  const metadata::Snapshot::Segment& open = *frozen.segments().rbegin();
+  if (range.end() == 0 || range.start() < range.end() || SegmentId(open.id()) != partition.last().id) return false;
+  return open.upload().objects() == 0 || open.upload().end() < range.end();
+}
+
 }  // namespace
 
 CheckpointProgress update_checkpoint(metadata::StoredCheckpoint& checkpoint, const metadata::View& now) {
@@ -72,6 +80,9 @@ CheckpointProgress update_checkpoint(metadata::StoredCheckpoint& checkpoint, con
     range.set_partition(frozen.id());
     range.set_deleted(partition == nullptr);
     const bool hopeful = partition && update_partition(frozen, *partition, now, cuts, range);
+    if (hopeful && now.level() >= metadata::kProducerSnapshotLevel) {
+      progress.awaits_producers |= awaits_producers(frozen, *partition, range);
+    }
     if (!range.behind()) continue;
     ++progress.behind;
     progress.hopeful += hopeful ? 1 : 0;

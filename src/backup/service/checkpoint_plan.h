@@ -15,6 +15,7 @@ struct CheckpointProgress {
   /// lose old keys.
   std::set<PartitionId> torn = {};
   PartitionId example = {};
+  bool awaits_producers = false;  ///< of a partition without records; they are worth only a short wait
 };
 
 /// Sets the ranges and uploads of `checkpoint` from `now`. Its state is that of Backup::frozen.

@@ -47,7 +47,8 @@ io::Flow<Result<CheckpointProgress>> await_uploads(const Context& context, metad
     }
     CheckpointProgress progress =
         co_await context.bucket.compute([checkpoint, view] { return update_checkpoint(*checkpoint, *view); });
-    if (progress.behind == 0 || now - began >= (progress.hopeful > 0 ? timeout : kCutTimeout)) co_return progress;
+    const bool has_all = progress.behind == 0 && !progress.awaits_producers;
+    if (has_all || now - began >= (progress.hopeful > 0 ? timeout : kCutTimeout)) co_return progress;
     co_await io::delay(context.loop, kProgressPoll + kPollPauseFactor * (context.loop.now() - now));
   }
 }

@@ -186,7 +186,7 @@ io::Flow<Status> SegmentUpload::put(std::uint32_t number, std::string bytes) {
 
 void SegmentUpload::add_up_blocks() {
   upload_.set_end(end_.value());
-  upload_.set_hash(segment_.sealed() ? segment_.hash : blocks_.back().hash);
+  upload_.set_hash(segment_.sealed() || blocks_.empty() ? segment_.hash : blocks_.back().hash);
   upload_.set_objects(1);
   upload_.clear_bytes();
   upload_.clear_latest_ms();

@@ -32,6 +32,16 @@ bool is_settled(const metadata::SegmentInfo& segment, Timeline timeline) {
   return segment.fully_uploaded() && segment.upload->timeline() == timeline && !segment.upload->has_shared();
 }
 
+/// All sealed segments are trimmed, and their uploads with them. Until the open segment has records in the bucket, it
+/// gets an upload with only the producer snapshot. One that a restore has left is replaced.
+bool lacks_producers_upload(const metadata::View& view, const metadata::PartitionInfo& partition) {
+  const metadata::SegmentInfo& open = partition.last();
+  if (view.level() < metadata::kProducerSnapshotLevel || open.base == Offset(0)) return false;
+  if (!open.upload || open.upload->objects() == 0) return partition.start() >= open.base;
+  return open.uploaded_end() == open.base && (open.upload->timeline() != view.backup().state.timeline() ||
+                                              open.upload->partition() != partition.id.value());
+}
+
 NodeId uploader_of(const metadata::View& view, const metadata::PartitionInfo& partition,
                    const metadata::SegmentInfo& segment) {
   if (!segment.sealed() || segment.remote()) return partition.last().leader;
@@ -156,6 +166,9 @@ std::optional<Offset> Uploader::due_end(const metadata::View& view, const metada
     const auto after = cuts_.upper_bound({partition.id, segment.epoch});  // an earlier leader may have reported the cut
     const bool has_cut = after != cuts_.begin() && std::prev(after)->first.first == partition.id;
     end = has_cut ? std::prev(after)->second : segment.uploaded_end();
+    if (end <= segment.base && lacks_producers_upload(view, partition)) {
+      return segment.leader == context_.options.self && may_write(view) ? std::optional(segment.base) : std::nullopt;
+    }
     const std::chrono::milliseconds shared_for(
         segment.upload && segment.upload->has_shared() ? state.passed_ms() - segment.upload->shared().passed_ms() : 0);
     if (end == segment.uploaded_end() && shared_for <= context_.options.keep / kSharedLifeDivisor) return std::nullopt;
@@ -212,6 +225,7 @@ io::Flow<std::optional<Status>> Uploader::upload(storage::SegmentKey key) {
   if (view->level() >= metadata::kProducerSnapshotLevel) {
     // The records matter more than their producers. A restore that finds no snapshot says so.
     auto producers = co_await shard_.producers(key.partition, *end);
+    if (!producers && *end == segment->base) co_return fail(ErrorCode::kConflict);
     if (producers) upload.add_producers(*std::move(producers));
   }
   // A checkpoint has the metadata level at which it began, and older programs go by that level.

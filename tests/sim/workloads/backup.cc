@@ -127,7 +127,9 @@ class BackupWorkload : public Workload {
     if (!copy || !original) return "B1: " + (copy ? original : copy).error().message();
     for (const auto& [offset, record] : copy->records) {
       const auto there = original->records.find(offset);
-      if (there != original->records.end() ? there->second == record : partition->topic->options.compacted) continue;
+      const bool may_be_gone =
+          partition->topic->options.compacted || offset < cluster_.newest_view()->find_partition(of)->start();
+      if (there != original->records.end() ? there->second == record : may_be_gone) continue;
       return fmt::format("B1: {} has a record at {} that {} does not have", name, offset, of);
     }
     ++restores_;

@@ -108,6 +108,9 @@ Status record_upload(Draft& draft, Version index, const Upload& upload, bool con
       (old.upload && old.upload->recorded() > upload.version())) {
     return fail(ErrorCode::kConflict, "another upload was recorded since this one began");
   }
+  if (old.sealed() && Offset(upload.end()) == old.base && upload.producers_bytes() > 0) {
+    return fail(ErrorCode::kConflict, "only an open segment has an upload without records");
+  }
   // With this refusal, a checkpoint that does not list an older shared object proves that no later checkpoint lists it.
   if (upload.has_shared() && upload.version() < draft.backup().state.last_begun()) {
     return fail(ErrorCode::kConflict, "another checkpoint has begun since the upload");

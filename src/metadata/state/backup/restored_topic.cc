@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
 
 #include "base/limits.h"
 #include "metadata/state/backup/backup.h"
@@ -89,6 +90,7 @@ Result<NewIds> create_partitions(Draft& draft, Version index, const std::string&
     WALRUS_ASSIGN(SegmentInfo open, first_segment(draft, index, std::max(1U, from.replicas_wanted()), led));
     open.id = SegmentId(last.id());
     open.base = open.end = Offset(last.base());
+    if (last.has_upload()) open.upload = std::make_shared<const Upload>(last.upload());
     last.Clear();
     write_segment(open, last);
     WALRUS_TRY(restore_topics(draft, one));

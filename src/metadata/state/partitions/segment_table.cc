@@ -68,6 +68,8 @@ Result<std::shared_ptr<PartitionInfo>> open_next(const Draft& draft, Version ind
   sealed.seal_epoch = Epoch();
   sealed.recoverer = NodeId();
   sealed.lose_data = false;
+  // An empty segment is never uploaded again, so it must not keep objects alive. The next one gets the producers.
+  if (sealed.end == sealed.base && sealed.upload && sealed.upload->producers_bytes() > 0) sealed.upload.reset();
   partition->segments.push_back(std::move(next));
   return partition;
 }
