@@ -121,7 +121,7 @@ void PartitionProducers::report_problems(std::string_view partition, Problems& p
     unwritable("new idempotent producers are refused, since too many have written lately", kTooManyAdvice);
   if (!waits_for_long()) return;
   if (!replica_->is_failing()) {
-    return unwritable("idempotent producers wait, while their last batches are read from the log",
+    return unwritable("idempotent producers wait, while the leader looks for their last batches",
                       "That ends by itself.");
   }
   unwritable("idempotent producers are refused, since their last batches cannot be read",

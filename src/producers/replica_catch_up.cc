@@ -51,7 +51,7 @@ io::Flow<> ReplicaProducers::run_catch_up() {
     save_soon();
     if (const LeaderLink leader = leader_.lock()) (*leader)();
   } else {
-    if (has_leader() && !std::exchange(is_failing_, true)) {
+    if (has_leader() && !awaits_peer() && !std::exchange(is_failing_, true)) {
       log::warn("topic {}: the last batches of its producers cannot be read: {}", PartitionNames::of(partition_),
                 caught_up.error().message());
     }
@@ -103,8 +103,8 @@ io::Flow<> ReplicaProducers::leave_dropped_segments(metadata::PartitionPtr parti
 
 io::Flow<Status> ReplicaProducers::find_better_snapshot(metadata::PartitionPtr partition) {
   PeerSnapshot peers = co_await ask_peers(context_, partition, snapshot_ ? snapshot_->end.offset + 1 : Offset(0));
-  const bool awaits_peer = peers.may_come_later && partition->last().leader == context_.self;
-  awaits_peer_since_ = awaits_peer ? std::optional(awaits_peer_since_.value_or(context_.loop.now())) : std::nullopt;
+  const bool must_wait = peers.may_come_later && partition->last().leader == context_.self;
+  awaits_peer_since_ = must_wait ? std::optional(awaits_peer_since_.value_or(context_.loop.now())) : std::nullopt;
   code_probe<"a replica gets its producers from another node">(peers.latest.has_value());
   if (peers.latest) adopt(*std::move(peers.latest));
   const RebuildStart start = rebuild_start(context_, *partition);
@@ -125,11 +125,13 @@ io::Flow<Status> ReplicaProducers::find_better_snapshot(metadata::PartitionPtr p
     if (downloaded.error().code != ErrorCode::kCorrupt) co_return fail(downloaded.error());
   }
   WALRUS_CO_TRY(may_forget(*partition));
-  log::warn(
-      "topic {}: no usable producer snapshot is found, so its producers are rebuilt from offset {}; those that wrote "
-      "only "
-      "before it are forgotten",
-      partition->name, start.position.offset);
+  if (start.position.offset > Offset(0)) {
+    log::warn(
+        "topic {}: no usable producer snapshot is found, so its producers are rebuilt from offset {}; those that wrote "
+        "only "
+        "before it are forgotten",
+        partition->name, start.position.offset);
+  }
   adopt({start.position, ProducerTable(start.horizon)});
   co_return Status();
 }
@@ -149,11 +151,15 @@ Status ReplicaProducers::skip_damage(const metadata::PartitionInfo& partition, c
   return {};
 }
 
+bool ReplicaProducers::awaits_peer() const {
+  return awaits_peer_since_ && context_.loop.now() - *awaits_peer_since_ < kPeerWait;
+}
+
 Status ReplicaProducers::may_forget(const metadata::PartitionInfo& partition) const {
   if (partition.last().leader != context_.self) {
     return fail(ErrorCode::kUnavailable, "its leader has no producer snapshot yet");
   }
-  if (awaits_peer_since_ && context_.loop.now() - *awaits_peer_since_ < kPeerWait) {
+  if (awaits_peer()) {
     return fail(ErrorCode::kUnavailable, "another node has not sent its producer snapshot yet");
   }
   return {};

@@ -13,6 +13,8 @@ namespace {
 constexpr auto kMaxDeletionHold = std::chrono::seconds(30);
 /// Saves write at most one byte for this many bytes of batches.
 constexpr std::uint64_t kBatchBytesPerSavedByte = 8;
+/// The ages of producers are saved this many times in their life.
+constexpr int kAgeSavesPerLife = 16;
 
 }  // namespace
 
@@ -86,8 +88,8 @@ void ReplicaProducers::on_view() {
 bool ReplicaProducers::may_delete(SegmentId segment) {
   const metadata::PartitionPtr partition = refresh();
   if (!partition || files_.older_end().segment > segment) return true;
-  const bool is_useless = !snapshot_ || (is_caught_up(*partition) && snapshot_->end.segment <= segment);
-  if (is_useless) return true;
+  const bool has_nothing_to_save = !snapshot_ || (is_caught_up(*partition) && snapshot_->end.segment <= segment);
+  if (has_nothing_to_save) return true;
   save_goal_ = std::max(save_goal_, {.segment = SegmentId(segment.value() + 1)});
   on_view();
   if (!holding_since_) holding_since_ = context_.loop.now();
@@ -136,13 +138,25 @@ io::Flow<Result<std::string>> ReplicaProducers::encode_reaching(Offset min_end) 
   co_return (*found)->encode(partition_, context_.loop.now());
 }
 
+/// After a restart producers are as young as they were saved, so those that have expired since come back. If they are
+/// many, they would take the places of new ones.
+bool ReplicaProducers::are_saved_ages_stale() const {
+  if (most_producers_ == 0) return false;
+  io::Duration interval = std::max<io::Duration>(context_.life / kAgeSavesPerLife, std::chrono::seconds(1));
+  if (most_producers_ > limits::kMinKafkaProducers) {
+    interval = std::min<io::Duration>(interval, limits::kKafkaProducerRetryTime);
+  }
+  return context_.loop.turn_time() - saved_at_ >= interval;
+}
+
 bool ReplicaProducers::is_save_due() const {
   if (!snapshot_) return false;
   const bool lacks_goal = files_.older_end() < save_goal_ && snapshot_->end >= save_goal_;
-  return unsaved_bytes_ >= save_at_bytes_ || lacks_goal || files_.has_bad_file();
+  return unsaved_bytes_ >= save_at_bytes_ || lacks_goal || files_.has_bad_file() || are_saved_ages_stale();
 }
 
 void ReplicaProducers::save_soon() {
+  if (snapshot_) most_producers_ = std::max(most_producers_, snapshot_->table.kafka_producers());
   if (is_saving_ || !is_save_due()) return;
   is_saving_ = true;
   jobs_.saves.add(save_job(shared_from_this()));
@@ -170,6 +184,8 @@ io::Flow<Status> ReplicaProducers::save() {
   WALRUS_CO_TRY(co_await files_.write(context_, partition_, snapshot_->end, std::move(bytes)));
   unsaved_bytes_ -= std::min(unsaved_bytes_, covered);
   if (!stopped_) save_at_bytes_ = std::clamp(kBatchBytesPerSavedByte * size, kSaveLagBytes, kLargeLagBytes / 2);
+  saved_at_ = context_.loop.turn_time();
+  most_producers_ = 0;
   holding_since_.reset();
   co_return Status();
 }

@@ -41,7 +41,7 @@ class ReplicaProducers : public std::enable_shared_from_this<ReplicaProducers> {
   void on_append(const LogPosition& at, const storage::BatchHeader& header, std::string_view batch);
   /// The partition's segments have changed.
   void on_view();
-  /// False while a restart would still need the file of this dropped segment; then a save is under way.
+  /// False while a restart would still need the file of this dropped segment; then a save is in flight.
   bool may_delete(SegmentId segment);
   /// To be called periodically. False if this node has no more use for the object.
   bool maintain();
@@ -75,6 +75,7 @@ class ReplicaProducers : public std::enable_shared_from_this<ReplicaProducers> {
   /// The snapshot lies in a segment that other nodes, and this one after a restart, can find.
   bool is_usable(const metadata::PartitionInfo& partition) const;
   bool is_caught_up(const metadata::PartitionInfo& partition) const;
+  bool are_saved_ages_stale() const;
   bool is_save_due() const;
   void save_soon();
   static io::Flow<> save_job(std::shared_ptr<ReplicaProducers> self);
@@ -89,6 +90,7 @@ class ReplicaProducers : public std::enable_shared_from_this<ReplicaProducers> {
   io::Flow<> leave_dropped_segments(metadata::PartitionPtr partition);
   io::Flow<Status> find_better_snapshot(metadata::PartitionPtr partition);
   Status skip_damage(const metadata::PartitionInfo& partition, const Error& error);
+  bool awaits_peer() const;
   Status may_forget(const metadata::PartitionInfo& partition) const;
   void adopt(ProducerSnapshot snapshot);
 
@@ -103,9 +105,11 @@ class ReplicaProducers : public std::enable_shared_from_this<ReplicaProducers> {
   std::uint64_t unsaved_bytes_ = 0;
   std::uint64_t save_at_bytes_ = kSaveLagBytes;
   SnapshotFiles files_;
-  LogPosition save_goal_;                       // both files are to reach it
-  LogPosition maintained_end_;                  // where the snapshot was at the last maintain()
-  std::optional<io::TimePoint> holding_since_;  // may_delete() has said no since then
+  LogPosition save_goal_;                               // both files are to reach it
+  LogPosition maintained_end_;                          // where the snapshot was at the last maintain()
+  std::optional<io::TimePoint> holding_since_;          // may_delete() has said no since then
+  io::TimePoint saved_at_ = context_.loop.turn_time();  // or read
+  std::size_t most_producers_ = 0;                      // Kafka producers since then, which a restart would bring back
   bool has_read_files_ = false;
   bool is_saving_ = false;
   bool save_failed_ = false;

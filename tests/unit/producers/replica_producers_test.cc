@@ -128,6 +128,7 @@ class LoneReplica : public testing::Test {
 
 TEST_F(LoneReplica, RemembersAProducerForADayAlsoOverARestart) {
   ASSERT_EQ(write(1), "new");
+  settle();
   world_.run_for(limits::kKafkaProducerLife - 1s);
   fill(1);
   restart();
@@ -135,6 +136,19 @@ TEST_F(LoneReplica, RemembersAProducerForADayAlsoOverARestart) {
   leader_->forget_silent();
   EXPECT_EQ(write(1), "0");
   world_.run_for(2s);
+  leader_->forget_silent();
+  EXPECT_EQ(shard_->led_kafka_producers(), 0u);
+}
+
+TEST_F(LoneReplica, LetsAProducerExpireAlthoughItCrashesEveryEightHours) {
+  ASSERT_EQ(write(1), "new");
+  settle();
+  for (int hours = 0; hours < 32; hours += 8) {
+    ASSERT_EQ(write(1), "0") << hours;
+    world_.run_for(8h);
+    crash();
+  }
+  ASSERT_TRUE(leader_->load());
   leader_->forget_silent();
   EXPECT_EQ(shard_->led_kafka_producers(), 0u);
 }
