@@ -10,6 +10,7 @@
 #include "base/planted_bug.h"
 #include "io/await_reply.h"
 #include "io/message.h"
+#include "metadata/await_barrier.h"
 #include "metadata/state/backup/backup.h"
 #include "peer.pb.h"
 #include "producers/log_replay.h"
@@ -80,6 +81,11 @@ io::Flow<PeerSnapshot> ask_peers(const Context& context, metadata::PartitionPtr 
     found.latest = *std::move(snapshot);
     if (is_enough) break;
   }
+  if (!found.latest) co_return found;
+  // The snapshot lacks the transactions that its node knows to be finished. A leader with an older view would write
+  // their markers again.
+  const Status caught_up = co_await metadata::await_barrier(context.metadata);
+  if (!caught_up) co_return PeerSnapshot{.may_come_later = true};
   co_return found;
 }
 
