@@ -2,11 +2,13 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 
 #include "base/partition_names.h"
 #include "base/refusal_log.h"
+#include "metadata/state/mirrors/mirrors.h"
 #include "producers/kafka_producer_ids.h"
 
 namespace walrus::producers {
@@ -17,6 +19,25 @@ constexpr auto kRefusalShownFor = std::chrono::minutes(1);
 constexpr std::string_view kTooManyAdvice =
     "Let applications reuse their producers, or lower --producer-id-expiration-ms. Producers that have been silent for "
     "10 minutes make room by themselves.";
+
+/// The offset of the last restore, or of the last promotion from a mirror; 0 without either. The log lacks what
+/// producers wrote after the checkpoint, and a mirror copies batches without their producers.
+Offset last_break(const metadata::View& view, PartitionId id) {
+  const metadata::PartitionPtr partition = view.find_partition(id);
+  if (!partition) return {};
+  const Offset restored = partition->restored_end <= partition->last().base ? partition->restored_end : Offset(0);
+  const metadata::Mirrors& mirrors = view.mirrors();
+  const metadata::PromotionPtr promotion = mirrors.promotions.get(mirrors.last_promotions.get(partition->topic->id));
+  if (!promotion) return restored;
+  for (const metadata::PromotionRecord::Topic& topic : promotion->topics()) {
+    if (PartitionId(topic.id()) != partition->topic->id ||
+        std::cmp_greater_equal(partition->index, topic.cuts_size())) {
+      continue;
+    }
+    return std::max(restored, Offset(topic.cuts(static_cast<int>(partition->index))));
+  }
+  return restored;
+}
 
 }  // namespace
 
@@ -35,8 +56,9 @@ Result<std::optional<Offset>> PartitionProducers::check(const ProducerStamp& sta
   const ProducerTable& known = snapshot_->table;
   if (is_kafka_producer(stamp.id) && !known.knows(stamp.id)) WALRUS_TRY(evict_if_full());
   auto found = known.check(stamp, records, registered);
-  // A producer that has outlived a restore goes on after the batches that were lost, as an unknown one would.
-  if (found || forbids_gap || !known.skips_ahead_since(stamp, restored_end_)) return found;
+  if (found || forbids_gap) return found;
+  // A producer that has outlived such a break goes on after the missing batches, as an unknown one would.
+  if (!known.skips_ahead_since(stamp, last_break(*context_.metadata.view(), segment_.partition))) return found;
   if (!is_kafka_producer(stamp.id)) return fail(ErrorCode::kUnknownProducer);
   return std::nullopt;
 }
@@ -62,7 +84,6 @@ void PartitionProducers::take_table() {
   // A snapshot that is ahead of the segment comes from a later leader.
   if (replica_->snapshot()->end != LogPosition{segment_.segment, segment->base(), segment->end()}) return;
   snapshot_ = replica_->snapshot();
-  if (partition->restored_end <= segment->base()) restored_end_ = partition->restored_end;
   snapshot_->table.bound_registrations(view->version());
   snapshot_->forget_finished(*view, *partition, segment->end());
   snapshot_->table.transactions().forget_unlisted(view->transactions().partitions.find(partition->id).get());

@@ -30,7 +30,7 @@ class PartitionProducers {
   PartitionProducers& operator=(const PartitionProducers&) = delete;
 
   /// As ProducerTable::check(); also the errors of load(), and kTooManyProducers. With `forbids_gap`, the batch may not
-  /// skip the sequences that were lost in a restore.
+  /// skip the sequences that were lost in a restore, or went to another site.
   Result<std::optional<Offset>> check(const ProducerStamp& stamp, std::uint32_t records, bool forbids_gap = false);
   /// Tells the shard how many Kafka producers the table has. To be called after a producer's batch was appended.
   void update_count();
@@ -72,7 +72,6 @@ class PartitionProducers {
   std::shared_ptr<ReplicaProducers> replica_;  // from the first load() until release()
   ReplicaProducers::LeaderLink link_;
   ReplicaProducers::SnapshotPtr snapshot_;
-  Offset restored_end_;              // where a restore has cut the log; 0 without one
   std::size_t kafka_producers_ = 0;  // as counted last
   std::function<void()> loaded_ = [] {};
   io::TimePoint loading_since_{};
