@@ -31,6 +31,7 @@ void ProducerSnapshot::note(const storage::BatchHeader& header, std::string_view
   if (header.control() && header.transactional()) {
     if (const auto marker = storage::parse_marker(batch)) {
       table.transactions().note_marker(marker->producer, marker->serial, header.base_offset);
+      table.note_marker(marker->producer, header.max_timestamp_ms);
     }
     return;
   }

@@ -81,6 +81,11 @@ void ProducerTable::note(const ProducerStamp& stamp, std::uint32_t records, Offs
   if (kafka_producers() > limits::kMaxKafkaProducers) kafka_.drop_oldest();  // the leader has evicted it already
 }
 
+void ProducerTable::note_marker(ProducerId id, std::int64_t timestamp_ms) {
+  const auto found = kafka_.by_id.find(id);
+  if (found != kafka_.by_id.end()) found->second.last_timestamp_ms = timestamp_ms;
+}
+
 void ProducerTable::bound_registrations(std::uint64_t version) {
   horizon_ = std::min(horizon_, version + 1);
   for (auto& [id, producer] : registered_.by_id) producer.registered = std::min(producer.registered, version);

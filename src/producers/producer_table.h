@@ -52,6 +52,8 @@ class ProducerTable {
   /// The batch was appended at `first`, at the time `when`. A batch that is not after the producer's last is ignored.
   void note(const ProducerStamp& stamp, std::uint32_t records, Offset first, std::uint64_t registered,
             io::TimePoint when, std::int64_t timestamp_ms = -1);
+  /// As in Kafka, a marker counts for the producer's last timestamp.
+  void note_marker(ProducerId id, std::int64_t timestamp_ms);
   /// All producers of the noted batches got their epochs at this Raft index or before.
   void bound_registrations(std::uint64_t version);
   /// Forgets the batches from `end` on, the producers that have no others, and all transactions.
