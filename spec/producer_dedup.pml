@@ -169,7 +169,7 @@ inline seal_and_open(position) {
 #endif
 
 /* The new leader reads the dedup state of everything that is sealed, before its first append.
-   implemented by: producers/partition_producers.cc, check(), read_history(); producers/producer_history.cc, read() */
+   implemented by: producers/partition_producers.cc, check(), load(); producers/replica_catch_up.cc, catch_up() */
 inline load(s) {
   atomic {
     s == open && !loaded[s] && next[s] == 0 ->

@@ -180,12 +180,12 @@ class DirectoryTest(DirectoryCase):
         put(node, "stays", range(70))
         self.again(node, *self.flags, "--evict-above-percent", "0")
         folder = self.folder / "node_1" / "topics"
-        slowly(lambda: len(list(folder.rglob("*.log"))) <= 71 + 65, "the files go")
+        slowly(lambda: len(list(folder.rglob("*.log"))) <= 70, "the files go")
         self.assertNotIn('"only"', self.cli(node, "topic", "describe", "stays", "--json"))
         self.cli(node, "topic", "alter", "t", "remote.storage.enable=true")
         self.assertEqual(kcat(node, "t", "-o", "s@1001"), [str(number) for number in range(1, 80)])
         self.assertEqual(json.loads(http(node, "/v1/topics/t/records?from=0&max=1"))["records"][0]["value"], "0")
-        slowly(lambda: "walrus_bucket_only_bytes 1" in http(node, "/metrics"), "the metric")
+        slowly(lambda: "walrus_bucket_only_bytes 5" in http(node, "/metrics"), "the metric")
 
         self.again(node)
         self.await_error(node, "no node has --bucket")

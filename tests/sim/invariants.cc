@@ -48,7 +48,7 @@ void Invariants::check_after(const io::SimLoop& loop) {
 }
 
 void Invariants::check_node(const SimNode& node) {
-  if (!node.takes_clients()) return;  // it closes its stores
+  if (node.has_stopped()) return;  // until then its replicas may acknowledge batches that were in flight
   ++looks_;
   const metadata::ViewPtr view = node.view();
   const bool has_new_view = views_.check(node.id(), view);

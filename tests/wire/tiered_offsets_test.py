@@ -31,12 +31,11 @@ class TieredOffsetsTest(VersionsCase):
         self.assertEqual(offsets(client, "tiered"), [(0, first), (-1, -1), (0, first)])
         for topic in [kept] * 2 + [paused] * 70 + [tiered] * 70:
             client.write(topic, int(time.time() * 1000))
-        # The last 64 sealed segments stay on the nodes for a while.
-        until(lambda: offsets(client, "tiered") == [(6, first + 6), (69, first + 69), (70, first + 70)], "six segments are evicted")
-        self.assertEqual(json.dumps(json.loads(self.cli(node, "topic", "describe", "tiered", "--json"))).count('"only"'), 6)
+        until(lambda: offsets(client, "tiered") == [(70, first + 70), (69, first + 69), (70, first + 70)], "all segments are evicted")
+        self.assertEqual(json.dumps(json.loads(self.cli(node, "topic", "describe", "tiered", "--json"))).count('"only"'), 70)
         self.assertEqual(offsets(client, "kept"), [(0, first), (-1, -1), (-1, -1)])
         self.assertEqual(offsets(client, "paused")[0], (0, first))
         self.cli(node, "topic", "alter", "paused", "remote.log.copy.disable=false")
-        until(lambda: offsets(client, "paused")[0] == (6, first + 6), "its evictions begin")
+        until(lambda: offsets(client, "paused")[0] == (70, first + 70), "its evictions begin")
         client.ask("DeleteRecords", 2, {"Topics": [{"Name": "tiered", "Partitions": [{"PartitionIndex": 0, "Offset": 70}]}]})
         self.assertEqual(offsets(client, "tiered"), [(70, first + 70), (-1, -1), (70, first + 70)])

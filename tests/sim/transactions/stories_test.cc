@@ -356,23 +356,26 @@ TEST_P(UndisturbedStory, ANodeThatHasMissedARollReadsNoOpenOrAbortedRecord) {
 }
 
 TEST_P(UndisturbedStory, ALeaderThatStillLoadsItsTransactionsNeitherGuessesNorRolls) {
-  ASSERT_EQ(write(), kOk);
+  const std::string topic = "lone";
+  bed_.create_topic(topic, false, 1);
+  ASSERT_EQ(write(topic), kOk);
   // The next leader asks the old leader where the transaction lies, and waits until the old one has seen the roll.
-  intercept([&old = *cluster_.node(leader())](const metadata::Command& command) {
+  intercept([&old = *cluster_.node(leader(topic))](const metadata::Command& command) {
     if (command.has_seal_and_open()) old.freeze_view(900ms);
     return false;
   });
-  roll(kInputTopic);
+  roll(topic);
   intercept({});
-  const SegmentId loading = bed_.partition(kInputTopic)->last().id;
-  client_.use(leader());
+  const SegmentId loading = bed_.partition(topic)->last().id;
+  client_.use(leader(topic));
   for (std::uint64_t i = 0; i < SimClusterOptions().segment_entries + 2; ++i) {
-    ASSERT_EQ(step(client_.call(producer_.plain_request(kInputTopic))), kOk);
+    ASSERT_EQ(step(client_.call(producer_.plain_request(topic))), kOk);
   }
-  EXPECT_EQ(bed_.partition(kInputTopic)->last().id, loading);
-  EXPECT_EQ(last_stable(), 0);
+  EXPECT_EQ(bed_.partition(topic)->last().id, loading);
+  CommittedReader reader(cluster_, bed_.ledger, topic);
+  EXPECT_EQ(step(reader.find_end(Isolation::kReadCommitted)), 0);
   ASSERT_EQ(step(producer_.end(true)), kOk);
-  bed_.until([&] { return bed_.partition(kInputTopic)->last().id > loading; }, "the roll of the full segment");
+  bed_.until([&] { return bed_.partition(topic)->last().id > loading; }, "the roll of the full segment");
 }
 
 std::string story_name(const testing::TestParamInfo<TransactionStory::ParamType>& info) {

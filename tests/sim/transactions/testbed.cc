@@ -16,8 +16,8 @@ bool Testbed::start() {
   return violation().empty();
 }
 
-void Testbed::create_topic(const std::string& name, bool compacted) {
-  kafka::CreateTopicsRequest request{.topics = {{.name = name, .partitions = 1}}, .timeout_ms = 1000};
+void Testbed::create_topic(const std::string& name, bool compacted, std::int16_t replicas) {
+  kafka::CreateTopicsRequest request{.topics = {{name, 1, replicas}}, .timeout_ms = 1000};
   if (compacted) {
     request.topics[0].configs = {{"cleanup.policy", "compact"}, {"max.compaction.lag.ms", "1500"}};
     ledger.set_compacted(name);

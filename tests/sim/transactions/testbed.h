@@ -17,7 +17,7 @@ class Testbed {
   /// Creates kInputTopic. REQUIRES: the cluster is formed.
   bool start();
   /// With one partition.
-  void create_topic(const std::string& name, bool compacted);
+  void create_topic(const std::string& name, bool compacted, std::int16_t replicas = -1);
   /// Runs the cluster until the flow ends or a violation is found. A flow that takes minutes is a violation of L4.
   void await(io::Flow<> flow, std::string_view what = "a request");
   template <class T>

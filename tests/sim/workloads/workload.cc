@@ -55,7 +55,7 @@ constexpr auto kKinds = std::to_array<WorkloadKind>({
 /// With few workloads a run goes deep into each; with all of them the features meet.
 std::set<std::string_view> draw_workloads(std::uint64_t seed) {
   static constexpr std::array kChances = {1.0, 0.5, 0.15, 0.5};
-  io::Random random(seed ^ 0x3041u);
+  io::Random random(seed ^ 0x3541u);
   const double chance = kChances[random.below(kChances.size())];
   const std::span drawn(kKinds.begin(), std::ranges::find(kKinds, true, &WorkloadKind::only_by_name));
   std::set<std::string_view> names = {drawn[random.below(drawn.size())].name};
