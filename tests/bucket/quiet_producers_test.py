@@ -60,6 +60,23 @@ class QuietProducersTest(DirectoryCase):
             self.again(node, "--restore-from", self.bucket, *OFTEN)
             self.assertEqual([self.kafka(node).produce(topic, numbered(0)) for topic in ("sealed", "open")], [(0, 0)] * 2)
 
+    def test_a_quiet_partition_adds_it_to_an_upload_of_an_earlier_level(self):
+        node = self.start("--bucket", self.bucket, *OFTEN, "--max-metadata-level", "10")
+        batches = {"sealed": numbered(0), "small": numbered(0), "large": batch([bytes(600_000)], 7)}
+        for topic, records in batches.items():
+            self.cli(node, "topic", "create", topic, f"segment_entries={1 if topic == 'sealed' else 10}")
+            self.assertEqual(self.kafka(node).produce(topic, records), (0, 0))
+        self.assertEqual(self.kafka(node).produce("large", batch([bytes(600_000)])), (0, 1))
+        self.await_checkpoint(node)
+        self.again(node, "--bucket", self.bucket, *OFTEN)
+        slowly(lambda: len({index.parent for index in self.bucket.glob("*/data/[0-9]*/*/*.0") if b"WALRUSP1" in index.read_bytes()}) == 3,
+               "three uploads have a snapshot")
+        self.await_checkpoint(node)
+        self.lose(node)
+        self.assertIn("can be restored", self.cli(node, "bucket", "check", self.bucket))
+        self.again(node, "--restore-from", self.bucket)
+        self.assertEqual([self.kafka(node).produce(topic, records) for topic, records in batches.items()], [(0, 0)] * 3)
+
     def test_no_batch_of_an_unknown_producer_overtakes(self):
         client = self.kafka(self.start())
         self.assertEqual(client.produce("t", numbered(3))[0], UNKNOWN_TOPIC)

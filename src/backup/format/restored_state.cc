@@ -80,9 +80,11 @@ Status cut_segments(Snapshot::Topic& partition, const KeptRange& range) {
   open.set_id(next_id);
   open.set_base(range.end());
   open.set_end(range.end());
-  // A partition without records keeps an upload for the sake of its producer snapshot.
+  // If no record of the open segment is restored, its upload may still be needed for its producer snapshot.
   const metadata::Upload& last = segments.rbegin()->upload();
-  if (partition.segments_size() == 1 && range.end() > 0 && last.producers_bytes() > 0 && last.end() >= range.end()) {
+  const bool has_only_producers = last.end() == range.end() && last.end() == segments.rbegin()->base();
+  if ((partition.segments_size() == 1 || has_only_producers) && range.end() > 0 && last.producers_bytes() > 0 &&
+      last.end() >= range.end()) {
     *open.mutable_upload() = last;
     open.mutable_upload()->set_end(range.end());
     open.mutable_upload()->clear_bytes();

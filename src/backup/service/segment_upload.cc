@@ -102,7 +102,9 @@ io::Flow<Status> SegmentUpload::resume(SmallObjects small) {
   const metadata::Upload& recorded = *segment_.upload;
   // A restored or recalled segment may have its objects in another folder.
   const bool is_own = DataName::folder_of(recorded) == DataName::folder_of(upload_);
-  const bool continues = segment_.uploaded_end() < end_ || (segment_.uploaded_end() == end_ && recorded.has_shared());
+  const bool adds_only_producers = !segment_.sealed() && segment_.uploaded_end() == end_ && !producers_.empty();
+  const bool continues = adds_only_producers || segment_.uploaded_end() < end_ ||
+                         (segment_.uploaded_end() == end_ && recorded.has_shared());
   if (!is_own || !continues || own_objects(recorded) == 0) co_return Status();
   if (!check_extent(Extent::index_of(recorded), index_.view())) {
     const auto bytes = co_await download(context_.bucket, Extent::index_of(recorded));
@@ -111,7 +113,7 @@ io::Flow<Status> SegmentUpload::resume(SmallObjects small) {
   }
   const UploadIndex index(index_);
   for (std::size_t i = 0; i < index.size() && index[i].number != 0; ++i) blocks_.push_back(index[i]);
-  if (next() >= end_) blocks_.clear();  // a restore has cut the segment
+  if (next() > end_ || (next() == end_ && !adds_only_producers)) blocks_.clear();  // a restore has cut the segment
   // A slow partition would get a tiny object at each checkpoint. Such objects are merged so that their sizes double.
   while (small == SmallObjects::kMerge && !blocks_.empty() && blocks_.back().position == 0 &&
          blocks_.back().size < kBlockBytes) {

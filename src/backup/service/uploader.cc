@@ -32,12 +32,17 @@ bool is_settled(const metadata::SegmentInfo& segment, Timeline timeline) {
   return segment.fully_uploaded() && segment.upload->timeline() == timeline && !segment.upload->has_shared();
 }
 
-/// All sealed segments are trimmed, and their uploads with them. Until the open segment has records in the bucket, it
-/// gets an upload with only the producer snapshot. One that a restore has left is replaced.
+/// The partition's last upload has no producer snapshot, or was trimmed. The open segment then gets an upload for the
+/// snapshot's sake, even without records. One that a restore has left is replaced.
 bool lacks_producers_upload(const metadata::View& view, const metadata::PartitionInfo& partition) {
   const metadata::SegmentInfo& open = partition.last();
-  if (view.level() < metadata::kProducerSnapshotLevel || open.base == Offset(0)) return false;
-  if (!open.upload || open.upload->objects() == 0) return partition.start() >= open.base;
+  if (view.level() < metadata::kProducerSnapshotLevel) return false;
+  if (!open.upload || open.upload->objects() == 0) {
+    if (partition.start() >= open.base) return open.base > Offset(0);
+    const metadata::SegmentInfo& before = *partition.segment_at(Offset(open.base.value() - 1));
+    return before.fully_uploaded() && before.upload->producers_bytes() == 0;
+  }
+  if (open.upload->producers_bytes() == 0) return true;
   return open.uploaded_end() == open.base && (open.upload->timeline() != view.backup().state.timeline() ||
                                               open.upload->partition() != partition.id.value());
 }
@@ -166,8 +171,9 @@ std::optional<Offset> Uploader::due_end(const metadata::View& view, const metada
     const auto after = cuts_.upper_bound({partition.id, segment.epoch});  // an earlier leader may have reported the cut
     const bool has_cut = after != cuts_.begin() && std::prev(after)->first.first == partition.id;
     end = has_cut ? std::prev(after)->second : segment.uploaded_end();
-    if (end <= segment.base && lacks_producers_upload(view, partition)) {
-      return segment.leader == context_.options.self && may_write(view) ? std::optional(segment.base) : std::nullopt;
+    if (std::max(end, segment.base) == segment.uploaded_end() && lacks_producers_upload(view, partition)) {
+      return segment.leader == context_.options.self && may_write(view) ? std::optional(segment.uploaded_end())
+                                                                        : std::nullopt;
     }
     const std::chrono::milliseconds shared_for(
         segment.upload && segment.upload->has_shared() ? state.passed_ms() - segment.upload->shared().passed_ms() : 0);
@@ -225,7 +231,7 @@ io::Flow<std::optional<Status>> Uploader::upload(storage::SegmentKey key) {
   if (view->level() >= metadata::kProducerSnapshotLevel) {
     // The records matter more than their producers. A restore that finds no snapshot says so.
     auto producers = co_await shard_.producers(key.partition, *end);
-    if (!producers && *end == segment->base) co_return fail(ErrorCode::kConflict);
+    if (!producers && !segment->sealed() && *end == segment->uploaded_end()) co_return fail(ErrorCode::kConflict);
     if (producers) upload.add_producers(*std::move(producers));
   }
   // A checkpoint has the metadata level at which it began, and older programs go by that level.
