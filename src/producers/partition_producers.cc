@@ -138,8 +138,9 @@ void PartitionProducers::report_problems(std::string_view partition, Problems& p
   const auto unwritable = [&](std::string_view cause, std::string_view advice) {
     problems.add(ProblemKind::kUnwritable, partition, cause, advice);
   };
-  if (refuses_new())
+  if (refuses_new()) {
     unwritable("new idempotent producers are refused, since too many have written lately", kTooManyAdvice);
+  }
   if (!waits_for_long()) return;
   if (!replica_->is_failing()) {
     return unwritable("idempotent producers wait, while the leader looks for their last batches",

@@ -49,7 +49,9 @@ io::Duration ShardProducers::life_at(std::size_t count, std::size_t limit) const
 
 void ShardProducers::on_append(storage::SegmentKey key, Offset base, const storage::BatchHeader& header,
                                std::string_view batch) {
-  replica(key.partition)->on_append({key.segment, base, header.base_offset}, header, batch);
+  const auto known = replicas_.find(key.partition);
+  ReplicaProducers& producers = known != replicas_.end() ? *known->second : *replica(key.partition);
+  producers.on_append({key.segment, base, header.base_offset}, header, batch);
 }
 
 bool ShardProducers::needs_snapshot(const metadata::PartitionInfo& before, const metadata::PartitionInfo& now) const {
@@ -120,8 +122,9 @@ io::Flow<> ShardProducers::maintain() {
     ProducerTable& table = each->snapshot()->table;
     const std::size_t forgotten = table.forget_silent_since(context_.loop.turn_time() - life);
     followed += table.kafka_producers();
-    if (table.transactions().closed_ranges() >= kManyClosedRanges)
+    if (table.transactions().closed_ranges() >= kManyClosedRanges) {
       with_closed_ranges.emplace_back(ids[i], each->snapshot()->end);
+    }
     return 1 + forgotten;
   });
   followed_kafka_producers_ = followed;
