@@ -32,6 +32,9 @@ struct Needs {
     }
     for (const auto& partition : oldest.topics()) {
       for (const auto& segment : partition.segments()) {
+        // A segment that was sealed empty gets no later upload, which would prove its objects dead.
+        const bool is_sealed = segment.state() == static_cast<std::uint32_t>(metadata::SegmentState::kSealed);
+        if (is_sealed && segment.end() == segment.base() && !segment.has_upload()) continue;
         recorded[{partition.id(), segment.id()}] = segment.upload().recorded();
       }
     }
