@@ -356,9 +356,7 @@ TEST_P(UndisturbedStory, ANodeThatHasMissedARollReadsNoOpenOrAbortedRecord) {
 }
 
 TEST_P(UndisturbedStory, ALeaderThatStillLoadsItsTransactionsNeitherGuessesNorRolls) {
-  const std::string topic = "lone";
-  bed_.create_topic(topic, false, 1);
-  ASSERT_EQ(write(topic), kOk);
+  const std::string topic = write_to_topic_with_one_replica();
   // The next leader asks the old leader where the transaction lies, and waits until the old one has seen the roll.
   intercept([&old = *cluster_.node(leader(topic))](const metadata::Command& command) {
     if (command.has_seal_and_open()) old.freeze_view(900ms);
@@ -372,8 +370,7 @@ TEST_P(UndisturbedStory, ALeaderThatStillLoadsItsTransactionsNeitherGuessesNorRo
     ASSERT_EQ(step(client_.call(producer_.plain_request(topic))), kOk);
   }
   EXPECT_EQ(bed_.partition(topic)->last().id, loading);
-  CommittedReader reader(cluster_, bed_.ledger, topic);
-  EXPECT_EQ(step(reader.find_end(Isolation::kReadCommitted)), 0);
+  EXPECT_EQ(last_stable(topic), 0);
   ASSERT_EQ(step(producer_.end(true)), kOk);
   bed_.until([&] { return bed_.partition(topic)->last().id > loading; }, "the roll of the full segment");
 }

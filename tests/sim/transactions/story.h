@@ -53,6 +53,16 @@ class TransactionStory : public testing::TestWithParam<std::tuple<Protocol, Dist
     return producer_.last_offset();
   }
   std::int64_t last_stable() { return step(reader_.find_end(Isolation::kReadCommitted)); }
+  std::int64_t last_stable(const std::string& topic) {
+    CommittedReader reader(cluster_, bed_.ledger, topic);
+    return step(reader.find_end(Isolation::kReadCommitted));
+  }
+  /// Returns the new topic. Its next leader is no follower, so it does not know the transaction.
+  std::string write_to_topic_with_one_replica() {
+    bed_.create_topic("lone", false, 1);
+    EXPECT_EQ(write("lone"), KafkaError::kNone);
+    return "lone";
+  }
   /// The offsets that a committed reader gets once all transactions are finished.
   std::vector<std::int64_t> committed(const std::string& topic = kInputTopic) {
     until_finished();
