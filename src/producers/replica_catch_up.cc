@@ -128,8 +128,7 @@ io::Flow<Status> ReplicaProducers::find_better_snapshot(metadata::PartitionPtr p
   if (start.position.offset > Offset(0)) {
     log::warn(
         "topic {}: no usable producer snapshot is found, so its producers are rebuilt from offset {}; those that wrote "
-        "only "
-        "before it are forgotten",
+        "only before it are forgotten",
         partition->name, start.position.offset);
   }
   adopt({start.position, ProducerTable(start.horizon)});

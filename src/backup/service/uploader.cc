@@ -166,21 +166,20 @@ std::optional<Offset> Uploader::due_end(const metadata::View& view, const metada
   const metadata::BackupState& state = view.backup().state;
   if (is_settled(segment, state.timeline())) return std::nullopt;
   if (segment.remote() && waits_for_claim(state, partition.id, segment.id)) return std::nullopt;
+  if (uploader_of(view, partition, segment) != context_.options.self || !may_write(view)) return std::nullopt;
   Offset end = segment.end;
   if (!segment.sealed()) {
     const auto after = cuts_.upper_bound({partition.id, segment.epoch});  // an earlier leader may have reported the cut
     const bool has_cut = after != cuts_.begin() && std::prev(after)->first.first == partition.id;
     end = has_cut ? std::prev(after)->second : segment.uploaded_end();
     if (std::max(end, segment.base) == segment.uploaded_end() && lacks_producers_upload(view, partition)) {
-      return segment.leader == context_.options.self && may_write(view) ? std::optional(segment.uploaded_end())
-                                                                        : std::nullopt;
+      return segment.uploaded_end();
     }
     const std::chrono::milliseconds shared_for(
         segment.upload && segment.upload->has_shared() ? state.passed_ms() - segment.upload->shared().passed_ms() : 0);
     if (end == segment.uploaded_end() && shared_for <= context_.options.keep / kSharedLifeDivisor) return std::nullopt;
   }
-  const bool is_own = end > segment.base && uploader_of(view, partition, segment) == context_.options.self;
-  return is_own && may_write(view) ? std::optional(end) : std::nullopt;
+  return end > segment.base ? std::optional(end) : std::nullopt;
 }
 
 io::Flow<> Uploader::work(std::deque<storage::SegmentKey>& queue) {
