@@ -99,6 +99,7 @@ class MirrorWorkload : public Workload {
     const std::string_view complete = R"("complete":true)";
     std::string wrong = insist("MIRROR VERIFY mirror=m wait=5000", complete);
     if (wrong.empty() && skipped_.empty()) wrong = insist("MIRROR VERIFY mirror=m wait=5000 records=1", complete);
+    before_promotion_ = standby_.newest_view();
     return wrong.empty() ? insist("MIRROR PROMOTE mirror=m wait=20000") : wrong;
   }
 
@@ -127,6 +128,13 @@ class MirrorWorkload : public Workload {
     return values;
   }
 
+  /// A promoted topic applies its retention to its own segments, which need not end where the source's do.
+  bool was_trimmed_after_promotion(const std::string& name, Offset offset) const {
+    const metadata::PartitionPtr now = standby_.newest_view()->find_partition(name);
+    return now->topic->options.retention_bytes > 0 && offset < now->start() &&
+           (now->topic->name == forced_ || offset >= before_promotion_->find_partition(name)->start());
+  }
+
   std::string compare(const std::string& name, const TopicScan& original, const TopicScan& copy) const {
     const metadata::PartitionPtr partition = run_.cluster.newest_view()->find_partition(name);
     const bool compacted = partition->topic->options.compacted;
@@ -145,7 +153,8 @@ class MirrorWorkload : public Workload {
     if (std::string wrong = check_cut(*partition, copied_end); !wrong.empty()) return wrong;
     if (!forced && copy.end != original.end) return fmt::format("M2: it ends at {}, not {}", copy.end, original.end);
     for (const auto& [offset, record] : original.records) {
-      if (!compacted && offset < copied_end && !copy.records.contains(offset))
+      if (!compacted && offset < copied_end && !copy.records.contains(offset) &&
+          !was_trimmed_after_promotion(name, offset))
         return fmt::format("M2: offset {} is missing", offset);
     }
     if (compacted && !std::ranges::includes(latest_values(copy), latest_values(original)))
@@ -191,6 +200,7 @@ class MirrorWorkload : public Workload {
   SimCluster standby_;
   std::vector<std::string> partitions_;
   std::string forced_;
+  metadata::ViewPtr before_promotion_;  // of the standby
   std::set<std::string> skipped_;
   std::string violation_;
   std::uint64_t copied_ = 0;
