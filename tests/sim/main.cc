@@ -35,6 +35,8 @@ long long seconds_of(walrus::io::Duration duration) {
 std::string kind_of(const std::string& wrong) { return wrong.substr(0, wrong.find(':')); }
 
 void tell_red(const ChaosOptions& options, const std::string& wrong, std::size_t shrink_runs) {
+  fmt::print("seed {} is red at commit {}: {}\n", options.seed, WALRUS_COMMIT, wrong);
+  std::fflush(stdout);  // shrinking can take minutes
   const auto all = walrus::sim::faults_of(options);
   const auto needed = walrus::sim::shrink(all, shrink_runs, [&](const auto& faults) {
     ChaosOptions shorter = options;
@@ -43,7 +45,6 @@ void tell_red(const ChaosOptions& options, const std::string& wrong, std::size_t
     shorter.trace = nullptr;
     return kind_of(walrus::sim::run_chaos(shorter).wrong) == kind_of(wrong);
   });
-  fmt::print("seed {} is red at commit {}: {}\n", options.seed, WALRUS_COMMIT, wrong);
   fmt::print("  of {} faults it takes these {}, on {} nodes:\n", all.size(), needed.size(),
              walrus::sim::nodes_of(options));
   for (const auto& fault : needed) fmt::print("    {}\n", walrus::sim::describe(fault));
