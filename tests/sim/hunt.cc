@@ -14,10 +14,10 @@ namespace {
 
 /// The seed to begin with: a bug that most seeds miss is looked for where it was found last.
 std::uint64_t first_of(std::string_view name) {
-  if (name == "ack-after-fence") return 70;
-  if (name == "promise-not-persisted") return 128;
+  if (name == "ack-after-fence") return 78;
+  if (name == "promise-not-persisted") return 155;
   if (name == "one-fence-answer") return 17;
-  if (name == "replica-skips-restart-wait") return 9;
+  if (name == "replica-skips-restart-wait") return 25;
   return 0;
 }
 
