@@ -172,7 +172,10 @@ class MirrorWorkload : public Workload {
       if (topic == record->topics().end()) continue;
       const Offset cut(topic->cuts(static_cast<int>(partition.index)));
       const bool is_uncertain = std::ranges::count(topic->uncertain_cuts(), partition.index) > 0;
-      if (cut == copied_end || (is_uncertain && cut < copied_end)) return {};
+      // Retention may have deleted the first records that were written after the cut.
+      const bool is_hidden = was_trimmed_after_promotion(partition.name, cut) &&
+                             copied_end <= view->find_partition(partition.name)->start();
+      if (cut == copied_end || ((is_uncertain || is_hidden) && cut < copied_end)) return {};
       return fmt::format("M5: the recorded cut is {}, and the copied records end at {}", cut, copied_end);
     }
     return "M5: its promotion is not recorded";
