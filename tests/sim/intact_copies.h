@@ -23,7 +23,8 @@ class IntactCopies {
   bool can_spare(NodeId node) const;
 
   /// A segment that was damaged, and that no disk has intact any more, in words; empty if there is none.
-  std::string erased() const;
+  /// `seen` is the newest view of any node, since one that has stopped may have deleted files by it.
+  std::string erased(const metadata::View& seen) const;
   /// A segment that was damaged, and a holder whose replica of it is not intact, in words; empty if there is none.
   std::string unhealed() const;
 
