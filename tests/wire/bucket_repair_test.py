@@ -12,6 +12,7 @@ class BucketRepair(NodeCase):
         node = self.start("--bucket", self.folder / "bucket", "--evict-above-percent", "0")
         client = Client([node])
         client.ask("REGISTER t segment_entries=2")
+        client.ask("ALTER t remote.storage.enable=false")  # or the segment may be evicted before the scrub reads it
         for value in range(5):
             client.ask(f"APPEND t {value}")
         until(lambda: self.try_cli(node, "bucket", "checkpoint").returncode == 0, "a checkpoint")
