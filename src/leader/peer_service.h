@@ -13,6 +13,7 @@
 #include "leader/leader_client.h"
 #include "leader/leader_table.h"
 #include "leader/state_json.h"
+#include "peer.pb.h"
 #include "replication/replica_table.h"
 #include "sealed/sealed_reader.h"
 
