@@ -98,7 +98,7 @@ class Chaos {
       nemesis_->run_for(1s);
       for (const auto& workload : run_.workloads) workload->tick();
       wrong = each(&Workload::violation);
-      if (wrong.empty()) wrong = nemesis_->copies().erased(run_.invariants.newest_view());
+      if (wrong.empty()) wrong = nemesis_->copies().erased(*run_.invariants.newest_view());
     }
     nemesis_->heal();
     run_.healed = cluster_.world().now();
@@ -109,7 +109,7 @@ class Chaos {
   std::string check_copies() {
     const io::Duration until_scrubbed = run_.healed + kScrubbed - cluster_.world().now();
     if (nemesis_->rotted() && until_scrubbed > 0s) cluster_.world().run_for(until_scrubbed);
-    if (std::string erased = nemesis_->copies().erased(run_.invariants.newest_view()); !erased.empty()) return erased;
+    if (std::string erased = nemesis_->copies().erased(*run_.invariants.newest_view()); !erased.empty()) return erased;
     const std::string unhealed = run_.until_none([this] { return nemesis_->copies().unhealed(); }, kWholeAgain);
     if (!unhealed.empty()) return unhealed;
     const std::string missing = run_.until_none([this] { return cluster_.missing_copy(); }, kWholeAgain);

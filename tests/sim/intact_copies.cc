@@ -109,10 +109,9 @@ bool IntactCopies::can_spare(NodeId node) const {
 }
 
 std::string IntactCopies::erased(const metadata::View& seen) const {
-  const metadata::ViewPtr view = cluster_.newest_view();
   const std::vector<NodeId> nodes = cluster_.ids();
   for (const auto& [key, content] : damaged_) {
-    const metadata::SegmentInfo* segment = find(seen.version() > view->version() ? seen : *view, key);
+    const metadata::SegmentInfo* segment = find(seen, key);
     if (segment == nullptr || segment->fully_uploaded()) continue;
     if (std::ranges::any_of(nodes, [&](NodeId node) { return is_in_file(node, key); })) continue;
     if (std::ranges::any_of(nodes, [&](NodeId node) { return is_on_disk(node, key); })) continue;

@@ -58,7 +58,7 @@ void Invariants::check_node(const SimNode& node) {
     check_raft_log(watched.disk, node);
   }
   // Until a wiped node has rejoined, the metadata describes its former disk, and does not apply to it.
-  const metadata::NodeInfo* known = views_.newest().find_node(node.id());
+  const metadata::NodeInfo* known = views_.newest()->find_node(node.id());
   if (known == nullptr || known->disk_id != node.disk_id()) return;
   if (has_new_view) check_version(watched.disk, view->version());
   if (watched.partitions_version != views_.partitions_version()) follow_partitions(node, watched);
@@ -126,7 +126,7 @@ void Invariants::check_leaders(const SimNode& node, WatchedNode& watched) {
 bool Invariants::check_leader(const Disk& disk, const leader::PartitionLeader& leader) {
   if (also_check_) also_check_(leader);
   const storage::SegmentKey key{leader.partition(), leader.segment()};
-  const metadata::PartitionPtr topic = views_.newest().find_partition(key.partition);
+  const metadata::PartitionPtr topic = views_.newest()->find_partition(key.partition);
   const metadata::SegmentInfo* segment = topic ? topic->find(key.segment) : nullptr;
   if (segment == nullptr || views_.replicas_when_open(key) == nullptr) return false;
   // After a pause a deposed leader can append to a segment that is not among the recent ones.

@@ -59,8 +59,11 @@ class Invariants {
   void on_sent(const io::SimSent& sent) { promises_.on_sent(sent); }
   /// The first violation, by name; empty when there was none.
   const std::string& violation() const { return violation_; }
-  /// The newest of all views that any node has had.
-  const metadata::View& newest_view() const { return views_.newest(); }
+  /// The newest of all views that any node has had, whether it still runs or not.
+  metadata::ViewPtr newest_view() const {
+    const metadata::ViewPtr of_running_nodes = cluster_.newest_view();
+    return views_.newest()->version() > of_running_nodes->version() ? views_.newest() : of_running_nodes;
+  }
   std::uint64_t looks() const { return looks_; }
 
  private:

@@ -36,7 +36,7 @@ class ViewChecks {
   bool check(NodeId node, const metadata::ViewPtr& view);
 
   /// The newest view of any node.
-  const metadata::View& newest() const { return *newest_; }
+  const metadata::ViewPtr& newest() const { return newest_; }
   /// The partitions of the newest view, without restored ones.
   const std::vector<metadata::PartitionPtr>& partitions() const { return partitions_; }
   /// Rises whenever partitions() may have changed.

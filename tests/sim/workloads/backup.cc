@@ -67,10 +67,7 @@ class BackupWorkload : public Workload {
   };
 
   void check_bucket() {
-    const metadata::ViewPtr of_running_nodes = cluster_.newest_view();
-    const metadata::View& of_all_nodes = run_.invariants.newest_view();
-    const backup::CheckReport report = check_kept_checkpoints(
-        cluster_, of_all_nodes.version() > of_running_nodes->version() ? of_all_nodes : *of_running_nodes);
+    const backup::CheckReport report = check_kept_checkpoints(cluster_, *run_.invariants.newest_view());
     if (wrong_.empty() && !report.faults.empty()) wrong_ = report.faults.front();
   }
 
