@@ -189,6 +189,31 @@ TEST(SimulatedBucket, NoWriteWaitsForABucketThatIsDownOrSlow) {
   EXPECT_EQ(ask(site.cluster, NodeId(1), "GET t"), "OK0");
 }
 
+TEST(SimulatedBucket, ABlockLargerThanTheCacheNeitherWaitsForOtherReadersNorDelaysThem) {
+  BucketSite old(7, 1);
+  std::vector<std::string> topics = {"before", "large", "after"};
+  for (const std::string& topic : topics) {
+    old.order("REGISTER " + topic);
+    old.fill(topic, 1, topic == "large" ? 2 * kSimCacheBytes : 100);
+  }
+  old.await_checkpoint();
+  BucketSite site(old, old.kept_checkpoints().back());
+  site.bucket.latency = 50ms;
+  const auto alive = std::make_shared<int>();
+  std::size_t batches = 0;
+  // The first round starts the downloads, which then stay in the cache for the second.
+  for (const std::size_t expected : {std::size_t{0}, topics.size()}) {
+    for (const std::string& topic : topics) {
+      site.cluster.node(NodeId(1))->reader().read(
+          {{topic, Offset(), limits::kMiB}}, {.max_bytes = limits::kMiB, .skips_cold = true}, alive,
+          [&](const auto& parts) { batches += parts.front().value().batches.size(); });
+      site.cluster.world().run_for(300ms);
+    }
+    EXPECT_EQ(batches, expected);
+    std::ranges::reverse(topics);
+  }
+}
+
 TEST(SimulatedBucket, FiftyColdPartitionsAdvanceInASmallCacheAndDoNotDelayAHotOne) {
   BucketSite old(7, 1);
   std::vector<broker::PartitionReader::PartitionRead> reads;

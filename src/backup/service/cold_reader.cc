@@ -47,7 +47,7 @@ void ColdReader::load_block(const metadata::SegmentInfo& segment, Offset from, B
                  .extent = (*index)[i].extent(*segment.upload),
                  .base = i > 0 ? (*index)[i - 1].end : segment.base,
                  .end = std::min((*index)[i].end, segment.end)};
-    blocks_.get(block.extent, [block, done = std::move(done)](const Result<SharedBytes>& bytes) mutable {
+    cache_of(block.extent).get(block.extent, [block, done = std::move(done)](const Result<SharedBytes>& bytes) mutable {
       if (!bytes) return done(fail(bytes.error()));
       block.bytes = *bytes;
       done(block);
@@ -76,7 +76,7 @@ Result<storage::Batches> ColdReader::take(PartitionId partition, const Loaded& b
   indexes_.release(block.index);  // not earlier: a reader that did not wait finds its block only through the index
   WALRUS_ASSIGN(storage::Batches batches, batches_in(block.bytes, from, block.end, max_bytes));
   if (storage::parse_batch_header(batches.back().view())->end_offset() >= block.end) {
-    blocks_.release(block.extent);
+    cache_of(block.extent).release(block.extent);
     read_ahead(partition, block);
   }
   // A small response must not keep a whole block in memory after the cache has dropped it.
@@ -126,7 +126,7 @@ io::Flow<Result<SharedBytes>> ColdReader::read_producers(std::shared_ptr<const m
 }
 
 Result<Offset> ColdReader::find_in(const Loaded& block, std::int64_t timestamp_ms) {
-  blocks_.release(block.extent);
+  cache_of(block.extent).release(block.extent);
   indexes_.release(block.index);
   WALRUS_ASSIGN(const auto batches, batches_in(block.bytes, block.base, block.end, SIZE_MAX));
   for (const SharedBytes& batch : batches) {

@@ -32,6 +32,7 @@ class ColdReader : public sealed::ColdSource {
   };
   using BlockDone = std::move_only_function<void(const Result<Loaded>&)>;
 
+  DownloadCache& cache_of(const Extent& block) { return blocks_.fits(block) ? blocks_ : oversized_block_; }
   void load_index(const metadata::SegmentInfo& segment, IndexDone done);
   void load_block(const metadata::SegmentInfo& segment, Offset from, BlockDone done);
   Result<storage::Batches> take(PartitionId partition, const Loaded& block, Offset from, std::size_t max_bytes);
@@ -42,6 +43,9 @@ class ColdReader : public sealed::ColdSource {
   storage::DecompressionBudget& budget_;
   DownloadCache indexes_;
   DownloadCache blocks_;
+  // One block at a time of those that are larger than all of `blocks_`. There it would wait for an empty cache, and
+  // all other readers would wait behind it.
+  DownloadCache oversized_block_{context_, 0};
   // How many blocks to read ahead, by the offset at which each reader continues.
   std::map<std::pair<PartitionId, Offset>, std::size_t> windows_;
 };

@@ -18,6 +18,8 @@ std::size_t cost_of(const Extent& extent) { return extent.size + kEntryOverheadB
 
 }  // namespace
 
+bool DownloadCache::fits(const Extent& extent) const { return cost_of(extent) <= max_bytes_; }
+
 std::optional<DownloadCache::Position> DownloadCache::find(const Extent& extent) {
   const auto found = entries_.find({extent.key, extent.position});
   if (found == entries_.end()) return std::nullopt;
@@ -46,7 +48,7 @@ void DownloadCache::get(const Extent& extent, Done done) {
 
 bool DownloadCache::prefetch(const Extent& extent) {
   if (find(extent)) return true;
-  if (!queued_.empty() || loading_.size() >= kMaxDownloads * 3 / 4 ||
+  if (!fits(extent) || !queued_.empty() || loading_.size() >= kMaxDownloads * 3 / 4 ||
       !make_space(cost_of(extent), max_bytes_ / 4 * 3, false)) {
     return false;
   }

@@ -23,6 +23,8 @@ class DownloadCache {
 
   DownloadCache(const Context& context, std::size_t max_bytes) : context_(context), max_bytes_(max_bytes) {}
 
+  /// False if the extent is larger than the bound.
+  bool fits(const Extent& extent) const;
   /// What get() would give at once.
   std::optional<Result<SharedBytes>> peek(const Extent& extent);
   void get(const Extent& extent, Done done);
