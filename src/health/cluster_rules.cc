@@ -1,0 +1,146 @@
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "base/limits.h"
+#include "health/rules.h"
+
+namespace walrus::health {
+namespace {
+
+using Member = ClusterFacts::Member;
+
+constexpr std::size_t kFewestThatTolerateOne = 3;  // voters, or racks
+constexpr std::uint64_t kMetadataFullPercent = 99;
+constexpr std::int64_t kLongTransactionMinutes = 5;
+constexpr std::int64_t kLevelRisesWithinMs = 2'000;
+
+void check_members(const std::vector<Member>& members, Findings& findings) {
+  const auto serving = std::ranges::count_if(members, [](const Member& one) { return one.up && one.degraded.empty(); });
+  const bool most_serve = 2 * serving > std::ssize(members);
+  const bool lacks_voters = std::cmp_less(std::ranges::count_if(members, &Member::voter), kFewestThatTolerateOne);
+  for (const Member& member : members) {
+    if (!member.up) {
+      findings.push_back({kind("node_down"), fmt::format("node {} is down", member.id),
+                          "Start it again, or remove it if it will not return."});
+    } else if (!member.degraded.empty()) {
+      findings.push_back(
+          {kind("node_degraded"),
+           fmt::format("node {} {}: {}", member.id, most_serve ? "leads no topics" : "is degraded", member.degraded),
+           "Where they can, other nodes lead its partitions until the cause is gone."});
+    } else if (!member.voter && !member.draining && lacks_voters) {
+      findings.push_back(
+          {kind("not_voting"), fmt::format("node {} does not vote yet", member.id),
+           "It becomes a voter when it has caught up with the metadata. Stop no other node until then."});
+    }
+  }
+}
+
+void check_partitions(const ClusterFacts& cluster, Findings& findings) {
+  add_reported(cluster.problems, "", findings);
+  if (cluster.under_replicated > 0) {
+    findings.push_back({kind("under_replicated"),
+                        fmt::format("partitions with fewer copies than they want: {}", cluster.under_replicated),
+                        "The cluster restores the replicas by itself, once enough nodes are up."});
+  }
+  if (cluster.lost_segments > 0) {
+    findings.push_back({kind("segments_lost"),
+                        fmt::format("lost segments, which no node has any more: {}", cluster.lost_segments),
+                        "`walrus-cli topic describe` shows their offsets."});
+  }
+  if (const std::int64_t minutes = cluster.oldest_transaction_ms / 60'000; minutes >= kLongTransactionMinutes) {
+    findings.push_back({kind("long_transaction"), fmt::format("a transaction has been open for {} minutes", minutes),
+                        "Readers of its partitions wait for it. Check its producer, or abort it."});
+  }
+}
+
+/// A single node gets no warning: nobody expects it to survive its own failure.
+void check_tolerance(const ClusterFacts& cluster, Findings& findings) {
+  if (!cluster.tolerance || cluster.tolerance->nodes > 0 || cluster.members.size() == 1) return;
+  if (cluster.tolerance->voters == 0) {
+    findings.push_back({kind("no_failure_tolerated"), "the next failure of a voter stops the cluster",
+                        cluster.members.size() < kFewestThatTolerateOne
+                            ? "Add a node: it takes three to survive a failure."
+                            : "Stop no node until the others are back."});
+    return;
+  }
+  findings.push_back(
+      {kind("no_failure_tolerated"),
+       counted(cluster.tolerance->partitions_at_risk, "partition") + " can stop at the next failure of a node",
+       "A partition needs three working replicas to survive a failure. `walrus-cli topic list` shows them."});
+}
+
+/// Why the failure of some rack is not tolerated; empty if it is, or if no node has a rack.
+std::string rack_risk(const ClusterFacts& cluster) {
+  std::map<std::string, std::size_t> racks;  // the number of nodes in each
+  for (const Member& member : cluster.members) ++racks[member.rack];
+  if (racks.erase("") > 0 && !racks.empty()) return "Some nodes have no --rack; they count as one rack.";
+  if (racks.empty()) return {};
+  if (racks.size() < kFewestThatTolerateOne) {
+    return fmt::format("The nodes stand in {}; it takes 3 to bear the loss of any one.", counted(racks.size(), "rack"));
+  }
+  const std::size_t majority = std::min<std::size_t>(cluster.members.size(), limits::kMaxVoters) / 2 + 1;
+  for (const auto& [rack, count] : racks) {
+    if (cluster.members.size() - count >= majority) continue;
+    return fmt::format("Without rack {} the Raft voters have no majority; add a node in another rack.", rack);
+  }
+  if (!cluster.tolerance || cluster.tolerance->nodes == 0 || cluster.tolerance->vital_racks.empty()) return {};
+  return fmt::format("Without rack {} too few voters or replicas are left.",
+                     fmt::join(cluster.tolerance->vital_racks, " or "));
+}
+
+void check_metadata(const NodeFacts& node, Findings& findings) {
+  const ClusterFacts& cluster = node.cluster;
+  if (cluster.metadata_percent >= limits::kMetadataWarningPercent) {
+    findings.push_back(
+        {cluster.metadata_percent >= kMetadataFullPercent ? kind("metadata_full") : kind("metadata_nearly_full"),
+         fmt::format("the metadata takes {} % of its budget, most of it for {}", cluster.metadata_percent,
+                     cluster.largest_table),
+         "At 100 %, new topics, groups and transactional ids are refused. Delete what is unused, or raise "
+         "--metadata-bytes."});
+  }
+  if (cluster.metadata_version > 0 && cluster.level < node.known_level && node.uptime_ms > kLevelRisesWithinMs) {
+    findings.push_back(
+        {kind("level_held"),
+         fmt::format("The metadata level is held at {} of {}, by an older node or by --max-metadata-level.",
+                     cluster.level, node.known_level),
+         "The features of later levels are off until you finish the upgrade."});
+  }
+}
+
+void check_backup(const ClusterFacts::Backup& backup, Findings& findings) {
+  constexpr const char* kSeeBucket = "`walrus-cli bucket list` shows what the bucket has.";
+  // A rolling restart that adds or removes the bucket must be able to go on, unless readers need the bucket.
+  if (!backup.error.empty()) {
+    findings.push_back(
+        {backup.buckets_differ && backup.remote_bytes == 0 ? kind("buckets_differ") : kind("backup_failing"),
+         "the backup is held up: " + backup.error,
+         backup.buckets_differ ? "Restart the remaining nodes with the same setting."
+                               : "Writes go on, and it continues by itself once the cause is gone."});
+  }
+  for (const std::string& problem : backup.problems) findings.push_back({kind("backup_failing"), problem, kSeeBucket});
+  for (const std::string& notice : backup.notices) findings.push_back({kind("backup_notice"), notice, kSeeBucket});
+}
+
+}  // namespace
+
+void check_cluster(const NodeFacts& node, Findings& findings) {
+  const ClusterFacts& cluster = node.cluster;
+  check_members(cluster.members, findings);
+  check_partitions(cluster, findings);
+  check_tolerance(cluster, findings);
+  if (std::string risk = rack_risk(cluster); !risk.empty()) {
+    findings.push_back({kind("rack_failure_not_tolerated"), std::move(risk),
+                        "Keep nodes running in at least three racks, with fewer than half of them in each."});
+  }
+  check_metadata(node, findings);
+  check_backup(cluster.backup, findings);
+  for (const std::string& problem : cluster.mirror_problems) {
+    findings.push_back({kind("mirror_failing"), problem, "`walrus-cli mirror status` shows why."});
+  }
+}
+
+}  // namespace walrus::health

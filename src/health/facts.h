@@ -1,0 +1,103 @@
+// What one node knows of itself and of its cluster, as far as health depends on it. Every caller of judge() reads the
+// facts from the JSON of METRICS, so all of them see the same. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/problems.h"
+
+namespace walrus::health {
+
+inline constexpr std::int64_t kCertificateWarningDays = 30;
+
+struct CertificateExpiry {
+  std::string name;          ///< the common name of a CA; empty for the node's own certificate
+  std::string flag;          ///< the flag that names its file
+  std::int64_t expires = 0;  ///< seconds since 1970
+  bool needed = true;        ///< false: connections may have no use for it, as with a CA that was replaced
+};
+
+/// How much more may fail before Raft or any partition stops.
+struct Tolerance {
+  std::uint64_t nodes = 0;
+  std::uint64_t voters = 0;                   ///< the same for Raft alone
+  std::uint64_t partitions_at_risk = 0;       ///< those that tolerate no failure
+  std::vector<std::string> racks = {};        ///< any one of these may fail
+  std::vector<std::string> vital_racks = {};  ///< the other racks
+};
+
+/// A problem as a node has reported it.
+struct ReportedProblem {
+  std::string kind;  ///< may be one that only a later version knows
+  Problem problem;
+};
+
+struct ClusterFacts {
+  struct Member {
+    NodeId id;
+    bool up = true;
+    bool voter = true;
+    bool draining = false;
+    std::string degraded = {};  ///< the reason
+    std::string rack = {};
+  };
+  struct Backup {
+    std::string error = {};
+    bool buckets_differ = false;  ///< that is the only error
+    std::uint64_t remote_bytes = 0;
+    std::vector<std::string> problems = {};
+    std::vector<std::string> notices = {};
+  };
+
+  std::uint64_t metadata_version = 0;  ///< 0: the metadata has not reached the node
+  std::uint64_t level = 0;
+  std::vector<Member> members = {};
+  std::vector<ReportedProblem> problems = {};
+  std::uint64_t under_replicated = 0;
+  std::uint64_t lost_segments = 0;
+  std::uint64_t metadata_percent = 0;  ///< of its budget
+  std::string largest_table = {};
+  std::int64_t oldest_transaction_ms = 0;
+  Backup backup = {};
+  std::vector<std::string> mirror_problems = {};
+  std::optional<Tolerance> tolerance = {};  ///< nothing: the node does not know it
+};
+
+/// What an older version does not report keeps its default, which causes no finding.
+struct NodeFacts {
+  NodeId id;
+  std::string version = {};
+  std::uint64_t known_level = 0;
+  bool has_leader = true;
+  std::int64_t clock_ms = 0;  ///< since 1970
+  std::int64_t uptime_ms = 0;
+  std::vector<ReportedProblem> problems = {};
+  struct Disk {
+    std::uint64_t size_bytes = 0;
+    std::uint64_t free_bytes = 0;
+    std::uint64_t reserve_bytes = 0;
+    std::uint64_t growth_bytes_per_day = 0;
+    std::optional<std::uint64_t> free_inodes = {};
+  } disk = {};
+  struct Scrub {
+    std::int64_t finished_ms = 0;  ///< since 1970; 0: never
+    std::int64_t interval_seconds = 0;
+    bool follows_damage = false;
+  } scrub = {};
+  bool cleaner_paused = false;
+  std::vector<CertificateExpiry> certificates = {};
+  std::string oidc_error = {};
+  std::uint64_t refused_tokens = 0;
+  bool open_despite_users = false;
+  ClusterFacts cluster = {};
+};
+
+/// Nothing if the text is no JSON object. Safe with any bytes.
+std::optional<NodeFacts> parse_facts(std::string_view text);
+
+}  // namespace walrus::health

@@ -1,0 +1,139 @@
+#include "health/judge.h"
+
+#include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <cctype>
+#include <cstdlib>
+#include <iterator>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "health/rules.h"
+
+namespace walrus::health {
+namespace {
+
+constexpr std::int64_t kClockToleranceMs = 2'000;
+
+void check_failure(const Survey::Failure& failure, const NodeFacts* newest, Findings& findings) {
+  const auto is_it_and_down = [&](const ClusterFacts::Member& member) {
+    return member.id == failure.node && !member.up;
+  };
+  if (newest != nullptr && std::ranges::any_of(newest->cluster.members, is_it_and_down)) return;
+  const std::string who = failure.address.empty() ? fmt::format("node {}", failure.node) : failure.address;
+  if (failure.refused) {
+    findings.push_back({kind("refused"), fmt::format("{} refuses the request: {}", who, failure.cause),
+                        "The node runs, but its health is unknown. Check the TLS settings and the login: the user "
+                        "needs the ACL `describe cluster`."});
+  } else {
+    findings.push_back({kind("no_answer"),
+                        who + " does not answer" + (failure.cause.empty() ? "" : ": " + failure.cause),
+                        "Check that it runs and can be reached."});
+  }
+}
+
+void check_clock(const Survey::Answer& answer, const std::string& caller, Findings& findings) {
+  const std::int64_t off_ms = std::abs(answer.clock_ahead_ms);
+  if (off_ms <= kClockToleranceMs) return;
+  findings.push_back(
+      {kind("clock_skew"),
+       fmt::format("the clock of node {} is {:.1f} s {} that of {}", answer.facts.id,
+                   static_cast<double>(off_ms) / 1'000, answer.clock_ahead_ms > 0 ? "ahead of" : "behind", caller),
+       "Synchronize the clocks: records get their timestamps from them."});
+}
+
+std::size_t count_warnings(const Findings& findings) {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(findings, [](const Finding& one) { return one.kind.severity == Severity::kWarning; }));
+}
+
+std::string sentence(std::string text) {
+  if (!text.ends_with('.')) text += '.';
+  const bool begins_with_address = text.find(':') < text.find(' ');
+  if (!begins_with_address) text[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(text[0])));
+  return text;
+}
+
+}  // namespace
+
+const NodeFacts* Survey::newest() const {
+  // Among equals, a node that is cut off takes all others for down, and an older version tells less.
+  const auto best = std::ranges::max_element(answers, {}, [](const Answer& answer) {
+    const NodeFacts& node = answer.facts;
+    return std::tuple(node.cluster.metadata_version, node.has_leader, node.known_level);
+  });
+  return best == answers.end() ? nullptr : &best->facts;
+}
+
+Verdict judge(const Survey& survey) {
+  const NodeFacts* const newest = survey.newest();
+  Findings findings;
+  std::set<std::string> versions;
+  for (const Survey::Failure& failure : survey.failures) check_failure(failure, newest, findings);
+  for (const Survey::Answer& answer : survey.answers) {
+    check_node(answer.facts, findings);
+    check_clock(answer, survey.caller, findings);
+    versions.insert(answer.facts.version);
+  }
+  if (newest != nullptr) check_cluster(*newest, findings);
+  if (versions.size() > 1) {
+    findings.push_back({kind("versions_differ"), "The nodes run different versions.", "Finish the upgrade."});
+  }
+  Verdict verdict{.tolerance = newest != nullptr ? newest->cluster.tolerance : std::nullopt};
+  for (const Severity severity : {Severity::kCritical, Severity::kError, Severity::kWarning}) {
+    std::ranges::copy_if(findings, std::back_inserter(verdict.findings),
+                         [severity](const Finding& one) { return one.kind.severity == severity; });
+  }
+  return verdict;
+}
+
+std::int64_t clock_ahead_ms(std::int64_t clock_ms, std::int64_t asked_ms, std::int64_t answered_ms) {
+  return clock_ms - std::clamp(clock_ms, std::min(asked_ms, answered_ms), answered_ms);
+}
+
+bool Verdict::well() const { return count_warnings(findings) == findings.size(); }
+
+std::string Verdict::summary() const {
+  if (findings.empty()) return "All is well";
+  if (well()) return "All is well for now, with " + counted(findings.size(), "warning");
+  return counted(findings.size() - count_warnings(findings), "problem");
+}
+
+std::string tolerance_text(const Tolerance& tolerance) {
+  if (tolerance.nodes == 0) return "none";
+  std::string text = counted(tolerance.nodes, "node");
+  if (tolerance.racks.empty()) return tolerance.vital_racks.empty() ? text : text + ", but no whole rack";
+  if (tolerance.vital_racks.empty()) return text + ", or any one rack";
+  return fmt::format("{}, or rack {}, but not rack {}", text, fmt::join(tolerance.racks, " or "),
+                     fmt::join(tolerance.vital_racks, " or "));
+}
+
+nlohmann::ordered_json tolerance_json(const std::optional<Tolerance>& tolerance) {
+  if (!tolerance) return nullptr;
+  return {{"nodes", tolerance->nodes},
+          {"voters", tolerance->voters},
+          {"partitions_at_risk", tolerance->partitions_at_risk},
+          {"racks", tolerance->racks},
+          {"vital_racks", tolerance->vital_racks},
+          {"text", tolerance_text(*tolerance)}};
+}
+
+nlohmann::ordered_json verdict_json(const Verdict& verdict) {
+  auto findings = nlohmann::ordered_json::array();
+  for (const Finding& finding : verdict.findings) {
+    findings.push_back({{"kind", finding.kind.name},
+                        {"severity", kSeverityNames[std::to_underlying(finding.kind.severity)]},
+                        {"text", sentence(finding.text)},
+                        {"advice", finding.advice},
+                        {"subject", finding.kind.subject}});
+  }
+  return {{"well", verdict.well()},
+          {"summary", verdict.summary()},
+          {"tolerance", tolerance_json(verdict.tolerance)},
+          {"findings", std::move(findings)}};
+}
+
+}  // namespace walrus::health

@@ -1,0 +1,109 @@
+#include <fmt/core.h>
+
+#include "health/rules.h"
+
+namespace walrus::health {
+namespace {
+
+constexpr std::int64_t kSecondsPerDay = 86'400;
+constexpr std::uint64_t kNearlyFullPercent = 90;
+constexpr std::uint64_t kDiskWarningHours = 72;
+constexpr std::uint64_t kFewInodes = 2'000;
+constexpr std::uint64_t kManyRefusedTokens = 3;
+constexpr std::int64_t kLateScrubMarginSeconds = 60;
+
+void check_disk(const NodeFacts& node, Findings& findings) {
+  constexpr const char* kAdvice = "Shorten the retention of large topics, or enlarge the disk.";
+  const NodeFacts::Disk& disk = node.disk;
+  if (100 * disk.free_bytes < (100 - kNearlyFullPercent) * disk.size_bytes) {
+    findings.push_back({kind("disk_nearly_full"),
+                        fmt::format("the disk of node {} is more than {} % full", node.id, kNearlyFullPercent),
+                        kAdvice});
+  }
+  if (disk.growth_bytes_per_day > 0 && disk.free_bytes > disk.reserve_bytes) {
+    const std::uint64_t hours = 24 * (disk.free_bytes - disk.reserve_bytes) / disk.growth_bytes_per_day + 1;
+    if (hours <= kDiskWarningHours) {
+      findings.push_back(
+          {kind("disk_filling"),
+           fmt::format("at its present growth, the disk of node {} is full within {}", node.id, counted(hours, "hour")),
+           kAdvice});
+    }
+  }
+  if (disk.free_inodes && *disk.free_inodes < kFewInodes) {
+    findings.push_back({kind("inodes_nearly_gone"),
+                        fmt::format("the disk of node {} has {} left", node.id, counted(*disk.free_inodes, "inode")),
+                        "Each segment takes two. Trim topics, or give them larger segments."});
+  }
+}
+
+void check_certificate(const NodeFacts& node, const CertificateExpiry& certificate, Findings& findings) {
+  const std::int64_t seconds_left = certificate.expires - node.clock_ms / 1'000;
+  if (seconds_left >= kCertificateWarningDays * kSecondsPerDay) return;
+  const std::string which = certificate.name.empty() ? fmt::format("the certificate of node {}", node.id)
+                                                     : fmt::format("the CA certificate '{}' in {} of node {}",
+                                                                   certificate.name, certificate.flag, node.id);
+  findings.push_back(
+      {seconds_left < 0 && certificate.needed ? kind("certificate_expired") : kind("certificate_expiring"),
+       which +
+           (seconds_left < 0 ? " has expired" : " expires within " + counted(seconds_left / kSecondsPerDay + 1, "day")),
+       certificate.needed ? "Replace its files; the node reads them again by itself."
+                          : "Replace it, or take it out of the file if no client or node relies on it any more."});
+}
+
+void check_logins(const NodeFacts& node, Findings& findings) {
+  if (!node.oidc_error.empty()) {
+    findings.push_back(
+        {kind("oidc_keys_failing"),
+         fmt::format("node {} cannot read the keys of the identity provider: {}", node.id, node.oidc_error),
+         "Check that the node can reach the provider. Passwords work, and for a day the keys that it has."});
+  }
+  if (node.refused_tokens >= kManyRefusedTokens) {
+    findings.push_back(
+        {kind("tokens_refused"),
+         fmt::format("node {} has refused all of the last {} OAuth tokens", node.id, node.refused_tokens),
+         "Its log gives the reason. Compare --oidc-issuer and --oidc-audience with a token."});
+  }
+  if (node.open_despite_users) {
+    findings.push_back(
+        {kind("open_to_all"),
+         fmt::format("the cluster has users, but node {} is open to clients that do not log in", node.id),
+         "Close it with `walrus-cli acl remove ANONYMOUS` or --require-login. An ALLOW for the user * also admits "
+         "them."});
+  }
+}
+
+void check_background_work(const NodeFacts& node, Findings& findings) {
+  const NodeFacts::Scrub& scrub = node.scrub;
+  if (scrub.follows_damage) {
+    findings.push_back(
+        {kind("unchecked"),
+         fmt::format("node {} found damage at its start, and has not checked all its files yet", node.id),
+         "Wait until its scrub has finished before you stop another node."});
+  }
+  const std::int64_t seconds = (scrub.finished_ms == 0 ? node.uptime_ms : node.clock_ms - scrub.finished_ms) / 1'000;
+  if (scrub.interval_seconds > 0 && seconds > 2 * scrub.interval_seconds + kLateScrubMarginSeconds) {
+    findings.push_back(
+        {kind("scrub_late"), fmt::format("node {} has finished no scrub for two intervals", node.id),
+         "Damage may go unnoticed. Run `walrus-cli scrub --wait`, and raise --scrub-interval-s if that takes longer."});
+  }
+  if (node.cleaner_paused) {
+    findings.push_back({kind("compaction_paused"), fmt::format("compaction is paused on node {}", node.id),
+                        "Compacted topics grow, and erased values stay. Turn --pause-cleaner off."});
+  }
+}
+
+}  // namespace
+
+void check_node(const NodeFacts& node, Findings& findings) {
+  if (!node.has_leader) {
+    findings.push_back({kind("no_raft_leader"), fmt::format("node {} knows no Raft leader", node.id),
+                        "Start nodes until a majority of the voters is up, and check that they reach each other."});
+  }
+  add_reported(node.problems, fmt::format("node {}: ", node.id), findings);
+  check_disk(node, findings);
+  for (const CertificateExpiry& certificate : node.certificates) check_certificate(node, certificate, findings);
+  check_logins(node, findings);
+  check_background_work(node, findings);
+}
+
+}  // namespace walrus::health

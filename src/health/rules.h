@@ -1,0 +1,36 @@
+// The rules that judge() applies. Private to this module.
+#pragma once
+
+#include <fmt/core.h>
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "health/facts.h"
+#include "health/finding.h"
+
+namespace walrus::health {
+
+using Findings = std::vector<Finding>;
+
+/// Adds what is wrong with the node itself.
+void check_node(const NodeFacts& node, Findings& findings);
+/// Adds what is wrong with the cluster, as this node sees it.
+void check_cluster(const NodeFacts& node, Findings& findings);
+
+/// `prefix` begins each text.
+inline void add_reported(const std::vector<ReportedProblem>& problems, const std::string& prefix, Findings& findings) {
+  for (const auto& [name, problem] : problems) {
+    const Kind* const known = find_kind(name);
+    findings.push_back({known != nullptr ? *known : kind("unknown"), prefix + problem.text(), problem.advice});
+  }
+}
+
+/// "1 node", "2 nodes"
+inline std::string counted(auto count, std::string_view noun) {
+  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+}
+
+}  // namespace walrus::health

@@ -1,0 +1,1 @@
+walrus_test(health_test SOURCES judge_test.cc LIBS walrus_health)
