@@ -8,6 +8,8 @@
 #include <set>
 #include <utility>
 
+#include "health/judge.h"
+
 namespace walrus::cli {
 namespace {
 
@@ -26,12 +28,15 @@ NodeReply ask_node(const client::Options& options, const client::Endpoint& node)
   const std::int64_t answered = now_ms();
   if (!metrics) {
     reply.failure = metrics.error().text;
+    const client::ErrorKind kind = metrics.error().kind;
+    reply.refused =
+        kind == client::ErrorKind::kDenied || (kind == client::ErrorKind::kServer && !metrics.error().may_retry());
     return reply;
   }
   reply.metrics = *metrics;
   const nlohmann::json json = nlohmann::json::parse(*metrics, nullptr, false);
   const std::int64_t clock = json.is_object() ? json.value("clock_ms", std::int64_t{0}) : 0;
-  if (clock != 0) reply.ahead_ms = clock < asked ? clock - asked : std::max<std::int64_t>(clock - answered, 0);
+  if (clock != 0) reply.ahead_ms = health::clock_ahead_ms(clock, asked, answered);
   return reply;
 }
 
@@ -75,6 +80,10 @@ std::vector<NodeReply> ask_all_nodes(const client::Options& connection) {
     }
   }
   return replies;
+}
+
+bool has_reached_any(const std::vector<NodeReply>& replies) {
+  return std::ranges::any_of(replies, [](const NodeReply& reply) { return reply.failure.empty() || reply.refused; });
 }
 
 }  // namespace walrus::cli

@@ -95,8 +95,7 @@ ExitStatus run_scrub(const client::Options& connection, const ScrubOptions& opti
     all_clean = all_clean && clean;
   }
   if (all_clean) return ExitStatus::kOk;
-  const bool any = std::ranges::any_of(replies, [](const NodeReply& reply) { return reply.failure.empty(); });
-  return any ? ExitStatus::kRefused : ExitStatus::kUnreachable;
+  return has_reached_any(replies) ? ExitStatus::kRefused : ExitStatus::kUnreachable;
 }
 
 }  // namespace walrus::cli

@@ -5,16 +5,17 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdlib>
-#include <map>
 #include <set>
+#include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "backup/format/layout.h"
-#include "base/limits.h"
+#include "cli/all_nodes.h"
 #include "cli/one_off.h"
 #include "cli/table.h"
+#include "health/judge.h"
 
 namespace walrus::cli {
 namespace {
@@ -23,31 +24,6 @@ using OrderedJson = nlohmann::ordered_json;
 using namespace std::chrono_literals;
 
 constexpr std::chrono::milliseconds kPause = 500ms;
-constexpr std::int64_t kClockToleranceMs = 2'000;
-constexpr std::int64_t kLevelRisesWithinMs = 2'000;
-
-/// The node with the newest metadata. Its reply is used for the state of the cluster.
-const OrderedJson* newest(const std::vector<OrderedJson>& nodes) {
-  const OrderedJson* best = nullptr;
-  for (const OrderedJson& node : nodes) {
-    const auto version = [](const OrderedJson& of) { return of.value("metadata_version", std::uint64_t{0}); };
-    if (best == nullptr || version(node) > version(*best)) best = &node;
-  }
-  return best;
-}
-
-void add_count(OrderedJson& problems, const OrderedJson& cluster, const char* field, const char* what) {
-  const auto count = cluster.value(field, std::uint64_t{0});
-  if (count > 0) problems.push_back(fmt::format("{}: {}", what, count));
-}
-
-/// Adds the problems in `list`, which has the form used by METRICS. `reporter` begins each line.
-void add_reported(OrderedJson& problems, const OrderedJson& list, const std::string& reporter) {
-  for (const OrderedJson& problem : list) {
-    if (!problem.is_object()) continue;
-    problems.push_back(fmt::format("{}{}. {}", reporter, problem.value("text", ""), problem.value("advice", "")));
-  }
-}
 
 /// Names the node to continue from if the others are lost: the one with the newest log, by Raft's own rule. Empty while
 /// any node knows a leader.
@@ -69,53 +45,6 @@ std::string scrub_text(const OrderedJson& scrub) {
   const OrderedJson finished = scrub.value("finished_ms", OrderedJson());
   const std::string last = finished.is_number() ? backup::time_text(finished.get<std::int64_t>()) : "never";
   return scrub.value("running", false) ? last + ", running" : last;
-}
-
-void add_problems_of_node(OrderedJson& problems, const NodeReply& reply, const OrderedJson& node) {
-  const auto id = node.value("node_id", std::uint64_t{0});
-  const bool has_leader = !node.value("leader_id", OrderedJson()).is_null();
-  if (!has_leader) problems.push_back(fmt::format("node {} knows no Raft leader", id));
-  if (std::abs(reply.ahead_ms) > kClockToleranceMs) {
-    problems.push_back(fmt::format("the clock of node {} is {:.1f} s {} that of this machine", id,
-                                   static_cast<double>(std::abs(reply.ahead_ms)) / 1'000,
-                                   reply.ahead_ms > 0 ? "ahead of" : "behind"));
-  }
-  if (const std::string error = node.value("oidc_error", ""); !error.empty()) {
-    problems.push_back(fmt::format("node {} cannot read the keys of the identity provider: {}", id, error));
-  }
-  add_reported(problems, node.value("problems", OrderedJson::array()), fmt::format("node {}: ", id));
-}
-
-void add_problems_of_members(OrderedJson& problems, const OrderedJson& members) {
-  const auto serves = [](const OrderedJson& node) {
-    return node.value("up", true) && node.value("trouble", "").empty();
-  };
-  const bool most_serve = 2 * static_cast<std::size_t>(std::ranges::count_if(members, serves)) > members.size();
-  for (const OrderedJson& node : members) {
-    const auto id = node.value("node_id", std::uint64_t{0});
-    const std::string degraded_reason = node.value("trouble", std::string());
-    if (!node.value("up", true)) problems.push_back(fmt::format("node {} is down", id));
-    if (degraded_reason.empty()) continue;
-    problems.push_back(
-        fmt::format("node {} {}: {}", id, most_serve ? "leads no topics" : "is degraded", degraded_reason));
-  }
-}
-
-/// A warning about the racks, if any node has one. Not listed as a problem: the cluster does the best it can.
-std::string rack_warning(const OrderedJson& nodes) {
-  std::map<std::string, std::size_t> racks;  // the number of nodes in each
-  for (const OrderedJson& node : nodes) ++racks[node.value("rack", std::string())];
-  if (racks.erase("") > 0 && !racks.empty()) return "Some nodes have no --rack; they count as one rack.";
-  if (racks.empty()) return {};
-  if (racks.size() < 3) {
-    return fmt::format("The nodes stand in {} racks; it takes 3 to bear the loss of any one.", racks.size());
-  }
-  const std::size_t majority = std::min<std::size_t>(nodes.size(), limits::kMaxVoters) / 2 + 1;
-  for (const auto& [rack, count] : racks) {
-    if (nodes.size() - count >= majority) continue;
-    return fmt::format("Without rack {} the Raft voters have no majority; add a node in another rack.", rack);
-  }
-  return {};
 }
 
 std::string size_text(std::uint64_t bytes) {
@@ -153,81 +82,82 @@ std::string backup_line(const OrderedJson& figures) {
                      size_text(figures.value("remote_bytes", std::uint64_t{0})));
 }
 
-}  // namespace
+health::Survey survey_of(const std::vector<NodeReply>& replies) {
+  health::Survey survey;
+  for (const NodeReply& reply : replies) {
+    if (auto facts = health::parse_facts(reply.metrics)) {
+      survey.answers.push_back({*std::move(facts), reply.ahead_ms});
+    } else {
+      survey.failures.push_back({.address = reply.address, .cause = reply.failure, .refused = reply.refused});
+    }
+  }
+  return survey;
+}
 
-OrderedJson evaluate_cluster(const std::vector<NodeReply>& replies) {
-  OrderedJson problems = OrderedJson::array();
-  OrderedJson rows = OrderedJson::array();
+/// Scripts match whole lines. So the problems of base/problems.h keep their advice on the line, and no other gains it.
+std::string finding_line(const health::Finding& finding) {
+  const bool has_advice = std::ranges::count(kProblemKindNames, finding.kind.name) > 0;
+  return has_advice ? finding.text + ". " + finding.advice : finding.text;
+}
+
+void add_verdict(OrderedJson& status, const health::Verdict& verdict) {
+  for (const health::Finding& finding : verdict.findings) {
+    if (finding.kind.severity != health::Severity::kWarning) status["problems"].push_back(finding_line(finding));
+    if (finding.kind.name == health::kind("rack_failure_not_tolerated").name) status["rack_warning"] = finding.text;
+    if (finding.kind.name == health::kind("level_held").name) status["level_warning"] = finding.text;
+  }
+  status["health"] = health::verdict_json(verdict);
+}
+
+void add_cluster(OrderedJson& status, const OrderedJson& metrics) {
+  for (const char* field : {"backup", "metadata", "mirrors"}) {
+    if (metrics.contains(field)) status[field] = metrics.at(field);
+  }
+  for (const char* field : {"cluster_id", "topics", "metadata_level", "groups_behind"}) {
+    status[field] = metrics.value(field, OrderedJson());
+  }
+  if (metrics.value("metadata_version", std::uint64_t{1}) == 0) status["topics"] = nullptr;
+}
+
+OrderedJson status_json(const std::vector<NodeReply>& replies, const health::NodeFacts* newest,
+                        const health::Verdict& verdict) {
+  OrderedJson status{{"well", verdict.well()}, {"problems", OrderedJson::array()}, {"nodes", OrderedJson::array()}};
   std::vector<OrderedJson> metrics;
   std::set<std::string> versions;
   for (const NodeReply& reply : replies) {
     const OrderedJson node = OrderedJson::parse(reply.metrics, nullptr, false);
     if (!node.is_object()) {
-      problems.push_back(fmt::format("{} does not answer: {}", reply.address, reply.failure));
-      rows.push_back({{"address", reply.address}, {"answers", false}});
+      status["nodes"].push_back({{"address", reply.address}, {"answers", false}});
       continue;
     }
     const auto id = node.value("node_id", std::uint64_t{0});
-    add_problems_of_node(problems, reply, node);
     versions.insert(node.value("version", std::string()));
-    rows.push_back({{"node_id", id},
-                    {"address", reply.address},
-                    {"answers", true},
-                    {"raft", node.value("state", std::string())},
-                    {"version", node.value("version", std::string())},
-                    {"disk_free_bytes", node.value("disk_free_bytes", std::uint64_t{0})},
-                    {"clock_ahead_ms", reply.ahead_ms},
-                    {"scrub", node.value("scrub", OrderedJson())}});
+    status["nodes"].push_back({{"node_id", id},
+                               {"address", reply.address},
+                               {"answers", true},
+                               {"raft", node.value("state", std::string())},
+                               {"version", node.value("version", std::string())},
+                               {"disk_free_bytes", node.value("disk_free_bytes", std::uint64_t{0})},
+                               {"clock_ahead_ms", reply.ahead_ms},
+                               {"scrub", node.value("scrub", OrderedJson())}});
+    if (newest != nullptr && newest->id == NodeId(id)) add_cluster(status, node);
     metrics.push_back(node);
-  }
-  OrderedJson status{{"well", false}, {"problems", OrderedJson::array()}, {"nodes", std::move(rows)}};
-  if (const OrderedJson* const cluster = newest(metrics)) {
-    add_problems_of_members(problems, cluster->value("nodes", OrderedJson::array()));
-    if (const std::string warning = rack_warning(cluster->value("nodes", OrderedJson::array())); !warning.empty()) {
-      status["rack_warning"] = warning;
-    }
-    if (const OrderedJson backup = cluster->value("backup", OrderedJson()); backup.is_object()) {
-      status["backup"] = backup;
-      const OrderedJson error = backup.value("error", OrderedJson());
-      if (error.is_string()) problems.push_back("the backup is held up: " + error.get<std::string>());
-      for (const OrderedJson& problem : backup.value("problems", OrderedJson::array())) {
-        if (problem.is_string()) problems.push_back(problem);
-      }
-    }
-    if (const OrderedJson metadata = cluster->value("metadata", OrderedJson()); metadata.is_object()) {
-      status["metadata"] = metadata;
-      if (percent_used(metadata) >= limits::kMetadataWarningPercent) {
-        problems.push_back(
-            fmt::format("the metadata takes {} % of its budget (--metadata-bytes)", percent_used(metadata)));
-      }
-    }
-    for (const OrderedJson& mirror : cluster->value("mirrors", OrderedJson::array())) {
-      status["mirrors"].push_back(mirror);
-      if (!mirror.value("problem", "").empty()) problems.push_back(mirror.value("problem", "") + " See: mirror status");
-    }
-    add_reported(problems, cluster->value("cluster_problems", OrderedJson::array()), "");
-    if (!cluster->contains("cluster_problems")) {  // older versions report only a count
-      add_count(problems, *cluster, "partitions_unavailable", "partitions that cannot be written to");
-    }
-    add_count(problems, *cluster, "partitions_short_of_copies", "partitions with fewer copies than they want");
-    add_count(problems, *cluster, "lost_segments", "lost segments, which no node has any more");
-    for (const char* field : {"cluster_id", "topics", "metadata_level", "groups_behind"}) {
-      status[field] = cluster->value(field, OrderedJson());
-    }
-    const bool is_loaded = cluster->value("metadata_version", std::uint64_t{1}) > 0;
-    if (!is_loaded) status["topics"] = nullptr;
-    const auto level = cluster->value("metadata_level", 0U);
-    if (const auto known = cluster->value("known_metadata_level", 0U);
-        is_loaded && level < known && cluster->value("uptime_ms", std::int64_t{0}) > kLevelRisesWithinMs) {
-      status["level_warning"] = fmt::format(
-          "The metadata level is held at {} of {}, by an older node or by --max-metadata-level.", level, known);
-    }
   }
   if (const std::string line = newest_log_line(metrics); !line.empty()) status["newest_log"] = line;
   status["versions"] = versions;
-  status["well"] = problems.empty();
-  status["problems"] = std::move(problems);
+  add_verdict(status, verdict);
   return status;
+}
+
+std::string verdict_text(const health::Verdict& verdict) {
+  std::string text =
+      verdict.tolerance ? "Failures tolerated: " + health::tolerance_text(*verdict.tolerance) + "\n" : "";
+  for (const health::Finding& finding : verdict.findings) {
+    const std::string line = finding_line(finding);
+    text += (finding.kind.severity == health::Severity::kWarning ? "Warning: " : "! ") + line + "\n";
+    if (!line.ends_with(finding.advice)) text += "  " + finding.advice + "\n";
+  }
+  return verdict.well() ? text + verdict.summary() + ".\n" : text;
 }
 
 std::string status_text(const OrderedJson& status) {
@@ -252,40 +182,34 @@ std::string status_text(const OrderedJson& status) {
     text += behind == 0 ? "\n" : fmt::format("; {} cursors or queues are at least a segment behind\n", behind.dump());
   }
   if (knows_topics && status.contains("metadata")) text += metadata_line(status.at("metadata"));
-  if (status.contains("backup")) {
-    text += backup_line(status.at("backup"));
-    for (const OrderedJson& notice : status.at("backup").value("notices", OrderedJson::array())) {
-      if (notice.is_string()) text += "Warning: " + notice.get<std::string>() + "\n";
-    }
-  }
+  if (status.contains("backup")) text += backup_line(status.at("backup"));
   for (const OrderedJson& mirror : status.value("mirrors", OrderedJson::array())) {
     text += fmt::format("Mirror {}: {}; lag {} records, {} s\n", mirror.value("name", ""), mirror.value("state", ""),
                         mirror.value("lag_records", std::uint64_t{0}), mirror.value("lag_seconds", std::int64_t{0}));
   }
-  if (status.at("versions").size() > 1) text += "The nodes run different versions.\n";
-  for (const char* notice : {"rack_warning", "level_warning", "newest_log"}) {
-    if (status.contains(notice)) text += status.at(notice).get<std::string>() + "\n";
-  }
-  if (status.at("well").get<bool>()) return text + "All is well.\n";
-  for (const OrderedJson& problem : status.at("problems")) text += "! " + problem.get<std::string>() + "\n";
+  if (status.contains("newest_log")) text += status.at("newest_log").get<std::string>() + "\n";
   return text;
 }
+
+}  // namespace
 
 ExitStatus run_status(const client::Options& connection, const StatusOptions& options) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(options.wait_seconds);
   for (;;) {
     const std::vector<NodeReply> replies = ask_all_nodes(connection);
-    const OrderedJson status = evaluate_cluster(replies);
-    const bool well = status.at("well").get<bool>();
+    const health::Survey survey = survey_of(replies);
+    const health::Verdict verdict = health::judge(survey);
+    const bool well = verdict.well();
     if (!well && std::chrono::steady_clock::now() < deadline) {
       std::this_thread::sleep_for(kPause);
       continue;
     }
-    const ExitStatus printed = print_text(
-        options.json ? status.dump(-1, ' ', false, OrderedJson::error_handler_t::replace) + "\n" : status_text(status));
+    const OrderedJson status = status_json(replies, survey.newest(), verdict);
+    const ExitStatus printed =
+        print_text(options.json ? status.dump(-1, ' ', false, OrderedJson::error_handler_t::replace) + "\n"
+                                : status_text(status) + verdict_text(verdict));
     if (printed != ExitStatus::kOk || well) return printed;
-    const bool any = std::ranges::any_of(replies, [](const NodeReply& reply) { return reply.failure.empty(); });
-    return any ? ExitStatus::kRefused : ExitStatus::kUnreachable;
+    return has_reached_any(replies) ? ExitStatus::kRefused : ExitStatus::kUnreachable;
   }
 }
 

@@ -84,13 +84,20 @@ std::string health_text(const Json& overview) {
   std::string text = fmt::format("Topics: {}   Partitions: {}   Nodes: {} of {} report\n",
                                  text_of(field(overview, "topics")), text_of(field(overview, "partitions")),
                                  text_of(field(coverage, "reporting")), text_of(field(coverage, "nodes")));
-  const Json& findings = field(overview, "findings");
+  const Json& verdict = field(overview, "health");  // null before 0.4, where errors are called warnings
+  const Json& findings = field(verdict.is_null() ? overview : verdict, "findings");
+  if (const Json& tolerance = field(verdict, "tolerance"); tolerance.is_object()) {
+    text += fmt::format("Failures tolerated: {}\n", text_of(field(tolerance, "text")));
+  }
   if (findings.empty()) return text + "All is well.\n";
   for (const Json& finding : findings) {
-    text += fmt::format("{} {}\n   {}\n", field(finding, "severity") == "critical" ? "!!" : "! ",
-                        text_of(field(finding, "text")), text_of(field(finding, "advice")));
+    const Json& severity = field(finding, "severity");
+    const char* const mark = severity == "critical"                     ? "!!"
+                             : severity == "error" || verdict.is_null() ? "! "
+                                                                        : "Warning:";
+    text += fmt::format("{} {}\n   {}\n", mark, text_of(field(finding, "text")), text_of(field(finding, "advice")));
   }
-  return text;
+  return field(verdict, "well") == true ? text + text_of(field(verdict, "summary")) + ".\n" : text;
 }
 
 std::string rates_text(const Json& rates) {

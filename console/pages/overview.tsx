@@ -10,22 +10,19 @@ import { NodeTable } from "./nodes";
 import { CoverageNote } from "./shared";
 import { NoTopics, TopicTable } from "./topics";
 
-export function Verdict({ cluster: { findings } }: { cluster: Cluster }) {
-  if (findings.length === 0) return <State tone="good">All is well</State>;
-  return <State tone={findings.some(({ severity }) => severity === "critical") ? "bad" : "warning"}>{counted(findings.length, "problem")}</State>;
+export function Verdict({ cluster: { health: { findings, summary } } }: { cluster: Cluster }) {
+  if (findings.length === 0) return <State tone="good">{summary}</State>;
+  return <State tone={findings.some(({ severity }) => severity === "critical") ? "bad" : "warning"}>{summary}</State>;
 }
 
 function BackupNote({ backup }: { backup: NonNullable<Cluster["backup"]> }) {
   if (backup.drill) return <p className="muted">This is a drill: {backup.bucket} is only read.</p>;
   const point = backup.recovery_point_ms === null ? "no complete checkpoint yet" : `recovery point ${dateTime(backup.recovery_point_ms)}`;
   return (
-    <>
-      <p className="muted">
-        Backup{backup.bucket && ` to ${backup.bucket}`}: {point} · backlog {plain(bytes(backup.backlog_bytes))} ·{" "}
-        {plain(bytes(backup.remote_bytes))} only in the bucket
-      </p>
-      {backup.notices.map((notice) => <p key={notice}><State tone="warning">{notice}</State></p>)}
-    </>
+    <p className="muted">
+      Backup{backup.bucket && ` to ${backup.bucket}`}: {point} · backlog {plain(bytes(backup.backlog_bytes))} ·{" "}
+      {plain(bytes(backup.remote_bytes))} only in the bucket
+    </p>
   );
 }
 
@@ -40,16 +37,17 @@ export function OverviewPage({ cluster: { data: cluster, error } }: { cluster: R
         </span>
         <CoverageNote coverage={cluster.coverage} />
       </div>
-      {cluster.findings.length > 0 && (
+      {cluster.health.findings.length > 0 && (
         <ul className="findings">
-          {cluster.findings.map(({ severity, text, advice, subject }) => (
+          {cluster.health.findings.map(({ severity, text, advice, subject }) => (
             <li key={text}>
-              <State tone={severity === "critical" ? "bad" : "warning"}>{text}</State> {advice}{" "}
+              <State tone={severity === "critical" ? "bad" : "warning"}>{severity === "warning" && "Warning: "}{text}</State> {advice}{" "}
               <a href={href([subject], { sort: subject === "topics" && "health" })}>Show {subject}</a>
             </li>
           ))}
         </ul>
       )}
+      {cluster.health.tolerance && <p className="muted">Failures tolerated: {cluster.health.tolerance.text}</p>}
       {cluster.backup && <BackupNote backup={cluster.backup} />}
       <MirrorNotes />
       {cluster.topics === 0 && <div className="empty"><NoTopics /></div>}

@@ -32,6 +32,8 @@ namespace walrus::access {
 struct LoginCounters {
   std::atomic<std::uint64_t> succeeded = 0;
   std::atomic<std::uint64_t> failed = 0;
+  std::atomic<std::uint64_t> refused_tokens = 0;   ///< since the last token that was accepted
+  std::atomic<std::int64_t> token_refused_ms = 0;  ///< when the last one was refused, since 1970
 };
 
 /// Users, each with an address, from which wrong passwords came. Pure; one thread.

@@ -72,9 +72,12 @@ IdentityProvider::Done Login::when_checked(std::string acts_as, Done done) {
     LoginCounters& counters = self->authenticator_.counters;
     (accepted ? counters.succeeded : counters.failed).fetch_add(1, std::memory_order_relaxed);
     if (accepted) {
+      counters.refused_tokens = 0;
       const std::int64_t left_ms = self->caller_->token->expires_ms - self->authenticator_.loop.wall_ms();
       return done(Response{.last = true, .lifetime_ms = std::clamp<std::int64_t>(left_ms, 1, kMaxLifetimeMs)});
     }
+    ++counters.refused_tokens;
+    counters.token_refused_ms = self->authenticator_.loop.wall_ms();
     log_refusal(
         fmt::format("client {}: the login by token failed: {}", self->caller_->address, accepted.error().detail));
     done(fail(accepted.error()));

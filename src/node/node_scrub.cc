@@ -22,11 +22,12 @@ constexpr std::string_view kScrubTimeName = "scrubbed";
 
 }  // namespace
 
-void NodeScrub::start(bool at_once) {
+void NodeScrub::start(bool found_damage) {
   const std::string saved = parts_.disk.read_file(storage::layout::scrub_time(parts_.directory)).value_or("");
   finished_ms_ = static_cast<std::int64_t>(parse_number_file(kScrubTimeName, saved).value_or(0));
   (void)small_files();
-  if (at_once) return begin_round();
+  follows_damage_ = found_damage;
+  if (found_damage) return begin_round();
   if (parts_.interval <= io::Duration(0)) return;
   const auto latest = static_cast<std::uint64_t>(std::min(parts_.interval, kLatestFirstRound).count());
   const io::Duration delay(static_cast<std::int64_t>(parts_.loop.random() % latest));
@@ -63,6 +64,7 @@ io::Flow<> NodeScrub::run_round() {
   co_await mend_own_files();
   while (!parts_.metadata.ready()) co_await io::delay(parts_.loop, kScrubWait);
   co_await parts_.scrub_shards();
+  follows_damage_ = false;
   finished_ms_ = parts_.loop.wall_ms();
   const Status saved = parts_.disk.replace_file(storage::layout::scrub_time(parts_.directory),
                                                 number_file(kScrubTimeName, static_cast<std::uint64_t>(finished_ms_)));

@@ -40,14 +40,16 @@ class NodeScrub {
   };
   explicit NodeScrub(Parts parts) : parts_(std::move(parts)) {}
 
-  /// The first round begins `at_once`, or at some time within the first interval (an hour at most): not on all nodes
-  /// together.
-  void start(bool at_once);
+  /// The first round begins at once if the node's start has `found_damage`. Otherwise it begins at some time within the
+  /// first interval (an hour at most): not on all nodes together.
+  void start(bool found_damage);
   void stop();
   /// A round in flight begins anew, so that the next one to finish has read every file after this call.
   void begin_round();
 
   bool running() const { return round_.in_flight(); }
+  /// The start has found damage, and no round has finished since. So the node does not know yet what it has lost.
+  bool follows_damage() const { return follows_damage_; }
   io::Duration interval() const { return parts_.interval; }
   /// When the last round was finished, since 1970; also one before this start. 0: none is known.
   std::int64_t finished_ms() const { return finished_ms_; }
@@ -71,6 +73,7 @@ class NodeScrub {
   bool small_file_is_damaged_ = false;
   bool raft_is_damaged_ = false;
   std::int64_t finished_ms_ = 0;
+  bool follows_damage_ = false;
   bool stopped_ = false;
   io::Timer next_round_;
   io::RunningFlow round_;

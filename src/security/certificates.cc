@@ -105,6 +105,15 @@ bool is_above_one_of(const Certificate& ca, const Certificates& all) {
       all, [&](const Certificate& one) { return !has_key_of(roots, one.get()) && has_signed(ca, one); });
 }
 
+/// Null if none of `candidates` has signed the certificate.
+Certificate longest_lived_issuer(const Certificate& certificate, const Certificates& candidates) {
+  Certificate best;
+  for (const Certificate& one : candidates) {
+    if (has_signed(one, certificate) && (!best || end_of(one.get()) > end_of(best.get()))) best = one;
+  }
+  return best;
+}
+
 /// Why `chain` is not valid for the purpose; empty if it is valid.
 std::string verify(const Certificates& chain, const Trust& trust, int purpose) {
   const std::unique_ptr<X509_STORE, Freed<X509_STORE_free>> store(X509_STORE_new());
@@ -219,6 +228,18 @@ Result<SeparateTrust> separate_trust(const Certificates& of_nodes, const Certifi
                     common_name(ca.get()));
   }
   return trust;
+}
+
+Certificates verified_chain(const Certificates& chain, const Certificates& anchors) {
+  Certificates links{chain.front()};
+  while (!has_key_of(anchors, links.back().get())) {
+    Certificate issuer = longest_lived_issuer(links.back(), anchors);
+    if (!issuer) issuer = longest_lived_issuer(links.back(), chain);
+    if (!issuer || has_key_of(links, issuer.get())) break;
+    links.push_back(issuer);
+    if (anchors.empty()) break;
+  }
+  return links;
 }
 
 std::string time_fault(const Certificates& chain) {

@@ -48,6 +48,11 @@ struct SeparateTrust {
 Result<SeparateTrust> separate_trust(const Certificates& of_nodes, const Certificates& of_clients,
                                      const Certificates& own);
 
+/// The certificates without which the first of `chain` is refused: itself, and its issuers up to one of `anchors`.
+/// Without anchors that is only its own issuer, since a client may know another path from there. Of several
+/// certificates of one CA, the one that expires last is taken.
+Certificates verified_chain(const Certificates& chain, const Certificates& anchors);
+
 // Why the other side would refuse a chain, for people; empty when it would not.
 
 std::string time_fault(const Certificates& chain);

@@ -59,7 +59,6 @@ Status TlsContext::use_certificate(const TlsFiles& files) {
   if (SSL_CTX_use_certificate(context_, chain.front().get()) != 1) {
     return refuse_file(files.certificate, "cannot be used: " + take_openssl_error());
   }
-  expires_ = end_of(chain.front().get());
   for (std::size_t i = 1; i < chain.size(); ++i) SSL_CTX_add1_chain_cert(context_, chain[i].get());
   WALRUS_TRY(use_key(files.key.empty() ? files.certificate : files.key));
   if (SSL_CTX_check_private_key(context_) == 1) return {};

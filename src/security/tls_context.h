@@ -5,7 +5,6 @@
 // and end their lines in any way. Any thread.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -41,8 +40,6 @@ class TlsContext {
   TlsContext& operator=(const TlsContext&) = delete;
 
   bool is_server() const { return is_server_; }
-  /// When this side's certificate expires; the largest time when there is none.
-  std::chrono::sys_seconds expires() const { return expires_; }
 
   std::shared_ptr<const Trust> trust() const { return trust_; }
   ssl_ctx_st* get() const { return context_; }
@@ -57,7 +54,6 @@ class TlsContext {
   ssl_ctx_st* context_;
   bool is_server_;
   std::shared_ptr<Trust> trust_ = std::make_shared<Trust>();
-  std::chrono::sys_seconds expires_ = std::chrono::sys_seconds::max();
 };
 
 }  // namespace walrus::security

@@ -15,6 +15,7 @@ namespace walrus::server {
 namespace {
 
 constexpr auto kProbeInterval = std::chrono::seconds(1);
+constexpr std::int64_t kRefusedTokensKeptMs = 600'000;
 
 std::vector<stats::NodeMetrics::Disk> disks_of(const node::Node& node) {
   std::vector<stats::NodeMetrics::Disk> disks{{"data", node.disk_scheduler().figures()}};
@@ -25,6 +26,9 @@ std::vector<stats::NodeMetrics::Disk> disks_of(const node::Node& node) {
 }  // namespace
 
 void MetricsSampler::sample(std::move_only_function<void(stats::NodeMetrics)> done) {
+  if (const io::DiskSpace space = context_.node.volume().space(); space.size_bytes >= space.free_bytes) {
+    disk_growth_.note(loop_.now(), space.size_bytes - space.free_bytes);
+  }
   auto on_health = [this, done = std::move(done)](const metadata::PartitionHealth& health) mutable {
     context_.node.find_problems(health.led, [this, health, done = std::move(done)](Problems problems) mutable {
       done(metrics(health, std::move(problems)));
@@ -60,7 +64,8 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
     backup->failures = bucket.failures;
     backup->cache_bytes = bucket.cache_bytes;
   }
-  return {
+  const auto tolerance = raft.leader_id ? std::optional(health_.tolerance()) : std::nullopt;
+  stats::NodeMetrics metrics{
       .raft = std::move(raft),
       .cluster_id = context_.self.cluster_id,
       .metadata_version = view->version(),
@@ -75,20 +80,18 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
       .problems = std::move(problems),
       .scrub = {.running = scrub.running(),
                 .finished_ms = scrub.finished_ms(),
-                .interval_seconds = std::chrono::floor<std::chrono::seconds>(scrub.interval()).count()},
+                .interval_seconds = std::chrono::floor<std::chrono::seconds>(scrub.interval()).count(),
+                .follows_damage = scrub.follows_damage()},
+      .tolerance = tolerance,
+      .transactions = admin::open_transactions(*view, loop_.wall_ms()),
+      .disk_size_bytes = space.size_bytes,
+      .disk_growth_bytes_per_day = disk_growth_.bytes_per_day(),
       .disk_free_bytes = space.size_bytes == 0 ? 0 : space.free_bytes,
       .disk_free_inodes = space.free_inodes == UINT64_MAX ? std::nullopt : std::optional(space.free_inodes),
       .disk_reserve_bytes = context_.node.volume().reserve(),
       .clock_ms = loop_.wall_ms(),
       .connections = context_.connections->open.load(std::memory_order_relaxed),
       .shards = context_.config.shards,
-      .open_to_all = !context_.config.require_login &&
-                     metadata::is_open_to_all(view->version() == 0 ? context_.access_at_start.stored : view->access()),
-      .logins = context_.security.logins().succeeded,
-      .failed_logins = context_.security.logins().failed,
-      .quota_violations = context_.security.quota_usage().violations(),
-      .certificate_expires = context_.security.certificates().expires(),
-      .oidc_error = context_.security.provider() != nullptr ? context_.security.provider()->error() : "",
       .io_uring = disk_.uses_io_uring(),
       .lost_segments = view->lost_segments(),
       .repair = {.copies_made = repair.copies_made,
@@ -107,12 +110,29 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
                   .microseconds = cleaners.microseconds},
       .uptime_ms = std::chrono::duration_cast<std::chrono::milliseconds>(loop_.now() - started_).count(),
       .started_ms = started_ms_,
-      .disk_size_bytes = space.size_bytes,
       .disks = disks_of(context_.node),
       .wal_free_bytes = wal_space ? std::optional(wal_space->free_bytes) : std::nullopt,
       .draining = self != nullptr && self->draining,
       .backup = std::move(backup),
       .mirrors = admin::summarize_mirrors(*view, loop_.wall_ms())};
+  add_security(*view, metrics);
+  return metrics;
+}
+
+void MetricsSampler::add_security(const metadata::View& view, stats::NodeMetrics& metrics) const {
+  NodeSecurity& security = context_.security;
+  const metadata::AccessPtr access = view.version() == 0 ? context_.access_at_start.stored : view.access();
+  metrics.open_to_all = !context_.config.require_login && metadata::is_open_to_all(access);
+  metrics.has_users = access && !access->users.empty();
+  metrics.logins = security.logins().succeeded;
+  metrics.failed_logins = security.logins().failed;
+  if (loop_.wall_ms() < security.logins().token_refused_ms + kRefusedTokensKeptMs) {
+    metrics.refused_tokens = security.logins().refused_tokens;
+  }
+  metrics.quota_violations = security.quota_usage().violations();
+  metrics.certificate_expires = security.certificates().expires();
+  metrics.certificates = security.certificates().expiries();
+  if (security.provider() != nullptr) metrics.oidc_error = security.provider()->error();
 }
 
 std::map<NodeId, stats::NodeMetrics::Peer> MetricsSampler::sample_peers() {

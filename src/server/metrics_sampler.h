@@ -6,6 +6,7 @@
 
 #include "io/posix_disk.h"
 #include "server/shard_thread.h"
+#include "stats/disk_growth.h"
 #include "stats/health_scan.h"
 #include "stats/node_metrics.h"
 
@@ -25,6 +26,7 @@ class MetricsSampler {
 
  private:
   stats::NodeMetrics metrics(metadata::PartitionHealth health, Problems problems) const;
+  void add_security(const metadata::View& view, stats::NodeMetrics& metrics) const;
 
   io::Loop& loop_;
   io::PosixDisk& disk_;
@@ -34,6 +36,7 @@ class MetricsSampler {
   const io::TimePoint started_ = loop_.now();
   const std::int64_t started_ms_ = loop_.wall_ms();
   stats::HealthScan health_{loop_, context_.config.node_id};
+  stats::DiskGrowth disk_growth_;
   std::map<NodeId, io::Duration> round_trips_;
   io::TimePoint next_probe_{};
 };

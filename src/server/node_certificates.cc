@@ -16,7 +16,7 @@ using security::TlsContext;
 
 namespace {
 
-constexpr std::chrono::days kExpiryWarning{30};
+constexpr std::chrono::days kExpiryWarning{health::kCertificateWarningDays};
 constexpr std::chrono::seconds kFileCheckInterval{2};
 constexpr const char* kAboutTime = "time";
 
@@ -45,13 +45,15 @@ Result<NodeCertificates::Loaded> NodeCertificates::load() const {
   WALRUS_ASSIGN(const security::Certificates chain, security::read_certificates(config_.tls_certificate));
   security::TlsFiles for_clients{.certificate = config_.tls_certificate, .key = config_.tls_key};
   security::TlsFiles for_nodes = for_clients;
+  CertificateFiles files{.chain = chain};
   if (!config_.tls_client_ca.empty()) {
-    WALRUS_ASSIGN(for_clients.trust.emplace().anchors, security::read_certificates(config_.tls_client_ca));
+    WALRUS_ASSIGN(files.client_cas, security::read_certificates(config_.tls_client_ca));
+    for_clients.trust = {.anchors = files.client_cas};
   }
   if (!config_.tls_ca.empty()) {
-    WALRUS_ASSIGN(const security::Certificates of_nodes, security::read_certificates(config_.tls_ca));
-    WALRUS_ASSIGN(security::SeparateTrust trust,
-                  security::separate_trust(of_nodes, for_clients.trust.value_or(security::Trust()).anchors, chain));
+    WALRUS_ASSIGN(files.node_cas, security::read_certificates(config_.tls_ca));
+    WALRUS_ASSIGN(security::SeparateTrust trust, security::separate_trust(files.node_cas, files.client_cas, chain));
+    files.node_anchors = trust.nodes.anchors;
     if (for_clients.trust) for_clients.trust = std::move(trust.clients);
     for_nodes.trust = std::move(trust.nodes);
     loaded.warning = std::move(trust.warning);
@@ -70,6 +72,8 @@ Result<NodeCertificates::Loaded> NodeCertificates::load() const {
     if (!fault.empty()) loaded.faults["CA"] = {"other nodes check it against --tls-ca: " + fault};
   }
   add_host_faults(chain, loaded);
+  if (for_clients.trust) files.client_anchors = for_clients.trust->anchors;
+  loaded.expiries = find_expiries(files);
   return loaded;
 }
 
@@ -104,10 +108,18 @@ void NodeCertificates::note_in_use(Loaded& loaded, std::string fingerprint) {
   faults_ = std::move(loaded.faults);
   for (const auto& [about, fault] : faults_) log::warn("{}: {}", config_.tls_certificate, fault.text);
   if (!loaded.warning.empty()) log::warn("{}", loaded.warning);
-  const std::chrono::sys_seconds end = loaded.clients->expires();
+  expiries_ = std::move(loaded.expiries);
   const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-  if (end > now + kExpiryWarning || faults_.contains(kAboutTime)) return;
-  log::warn("{} expires on {:%Y-%m-%d}: nodes and clients reject it from then on", config_.tls_certificate, end);
+  for (const health::CertificateExpiry& one : expiries_.list) {
+    const std::chrono::sys_seconds end{std::chrono::seconds(one.expires)};
+    if (end > now + kExpiryWarning) continue;
+    if (!one.name.empty()) {
+      log::warn("the CA certificate '{}' in {} {} on {:%Y-%m-%d}", one.name, one.flag,
+                end < now ? "expired" : "expires", end);
+    } else if (!faults_.contains(kAboutTime)) {
+      log::warn("{} expires on {:%Y-%m-%d}: nodes and clients reject it from then on", config_.tls_certificate, end);
+    }
+  }
 }
 
 Status NodeCertificates::replace() {
@@ -161,10 +173,6 @@ void NodeCertificates::poll_files() {
   if (std::exchange(last_seen_, fingerprint) != fingerprint || fingerprint == in_use_) return;
   if (fingerprint != refused_) return reload();
   (void)replace();  // the reason was logged; a certificate that was not valid yet may be now
-}
-
-std::int64_t NodeCertificates::expires() const {
-  return clients_ ? clients_->context()->expires().time_since_epoch().count() : 0;
 }
 
 }  // namespace walrus::server

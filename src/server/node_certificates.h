@@ -15,6 +15,7 @@
 #include "base/result.h"
 #include "io/loop.h"
 #include "net/tls_port.h"
+#include "server/certificate_expiries.h"
 #include "server/config.h"
 #include "server/kafka_listeners.h"
 
@@ -40,8 +41,9 @@ class NodeCertificates {
   const net::TlsPort* called_by_nodes() const { return called_by_nodes_.get(); }
   const net::TlsPort* calls_nodes() const { return calls_nodes_.get(); }
 
-  /// When the certificate expires, in seconds since 1970; 0 without TLS.
-  std::int64_t expires() const;
+  /// When the certificate or one of its issuers expires, in seconds since 1970; 0 without TLS.
+  std::int64_t expires() const { return expiries_.of_chain; }
+  const std::vector<health::CertificateExpiry>& expiries() const { return expiries_.list; }
 
  private:
   struct Fault {
@@ -55,6 +57,7 @@ class NodeCertificates {
     std::shared_ptr<const security::TlsContext> calls_nodes;
     std::map<std::string, Fault> faults;  // by what they are about: the time, the CA, a host
     std::string warning;
+    CertificateExpiries expiries;
   };
   Result<Loaded> load() const;
   void add_host_faults(const security::Certificates& chain, Loaded& loaded) const;
@@ -71,6 +74,7 @@ class NodeCertificates {
   std::unique_ptr<net::TlsPort> admin_;
   std::unique_ptr<net::TlsPort> called_by_nodes_;
   std::unique_ptr<net::TlsPort> calls_nodes_;
+  CertificateExpiries expiries_;
   std::map<std::string, Fault> faults_;  // of the certificate in use
   std::string in_use_;                   // fingerprint of the files in use
   std::string last_seen_;                // fingerprint of the files at the last poll

@@ -2,6 +2,9 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <ranges>
+
 #include "metadata/state/backup/backup.h"
 #include "metadata/state/backup/backup_notices.h"
 
@@ -53,6 +56,11 @@ std::optional<BackupFigures> backup_figures(const metadata::View& view, const me
       .late = configured && !state.drill() && (state.recovery_point_ms() == 0 || age > 2 * interval + kLateMargin),
       .successors = static_cast<std::uint64_t>(state.successors_size()),
       .notices = metadata::bucket_notices(view)};
+  const auto has_error = [&view](NodeId id) {
+    return view.is_up(id) && !metadata::bucket_of_node(view, id).error().empty();
+  };
+  figures.buckets_differ =
+      configured && !figures.error.empty() && std::ranges::none_of(std::views::keys(view.nodes()), has_error);
   figures.problems = problems_of(figures, state, now_ms);
   return figures;
 }
@@ -67,7 +75,8 @@ nlohmann::ordered_json backup_json(const BackupFigures& figures) {
           {"remote_bytes", figures.remote_bytes},
           {"error", figures.error.empty() ? Value() : Value(figures.error)},
           {"notices", figures.notices},
-          {"problems", figures.problems}};
+          {"problems", figures.problems},
+          {"buckets_differ", figures.buckets_differ}};
 }
 
 }  // namespace walrus::stats

@@ -21,7 +21,8 @@ struct BackupFigures {
   std::uint64_t backlog_bytes = 0;
   std::uint64_t remote_bytes = 0;
   std::string error;
-  std::int64_t fork_ms = 0;  ///< when the cluster left a timeline that is still in the bucket; 0: it has not
+  bool buckets_differ = false;  ///< the error is that the nodes' --bucket settings differ
+  std::int64_t fork_ms = 0;     ///< when the cluster left a timeline that is still in the bucket; 0: it has not
   bool held = false;
   bool late = false;  ///< the recovery point is missing, or older than a checkpoint can take
   std::uint64_t successors = 0;

@@ -39,7 +39,9 @@ Collector::Collector(Sources sources)
       topic_history_(kTrafficColumns, kMaxTopicHistories),
       group_history_(kGroupColumns, kMaxGroupHistories),
       awaited_(sources_.shards.shards.size() + 1),
-      ticked_at_(sources_.loop.now()) {}
+      ticked_at_(sources_.loop.now()) {
+  node_.raft.node_id = sources_.self;  // the node loop may be too busy for the first sample
+}
 
 // Sampling.
 
@@ -212,6 +214,7 @@ std::vector<float> Collector::history(const HistoryQuery& query) const {
 Report Collector::report() const {
   Report report;
   report.set_version(software_version());
+  report.set_metrics(metrics_json(node_));
   report.set_uptime_ms(node_.uptime_ms);
   report.set_clock_ms(sources_.loop.wall_ms());
   report.set_disk_free_bytes(node_.disk_free_bytes);

@@ -11,7 +11,6 @@
 #include <memory>
 #include <vector>
 
-#include "admin/transactions.h"
 #include "base/counters.h"
 #include "broker/partition_reader.h"
 #include "broker/shard_sample.h"
@@ -52,9 +51,6 @@ class Collector {
   const TopicTraffic& traffic() const { return traffic_; }
   const LedPartitions::Figures& led() const { return led_figures_; }
   std::size_t max_listed_topics() const { return sources_.max_listed_topics; }
-  admin::OpenTransactions transactions() const {
-    return admin::open_transactions(*sources_.metadata.view(), sources_.loop.wall_ms());
-  }
   Report report() const;
   std::vector<float> history(const HistoryQuery& query) const;
 

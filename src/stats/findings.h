@@ -1,25 +1,21 @@
-// What is wrong with the cluster, and what to do about it: the sentences at the top of the console. Pure.
+// Hands the nodes' reports to health::judge(). Pure.
 #pragma once
 
 #include <functional>
-#include <string>
-#include <vector>
+#include <string_view>
 
+#include "health/judge.h"
 #include "metadata/state/view.h"
 #include "stats/node_metrics.h"
 #include "stats/service.h"
 
 namespace walrus::stats {
 
-struct Finding {
-  bool critical = false;  ///< clients get errors, or records are lost
-  std::string text;
-  std::string advice;
-  std::string subject = "nodes";  ///< or "topics", "transactions" or "mirrors": where the details are
-};
+/// `own` is the node that has collected `figures`.
+health::Verdict judge_cluster(const metadata::View& view, const NodeMetrics& own, const ClusterFigures& figures,
+                              const std::function<bool(std::string_view topic)>& may_see);
 
-/// Returns the critical findings first, and none when all is well. `own` is the node that has collected `figures`.
-std::vector<Finding> find_problems(const metadata::View& view, const NodeMetrics& own, const ClusterFigures& figures,
-                                   const std::function<bool(std::string_view topic)>& may_see);
+/// Judges only what this node knows without asking the others. The texts may name any topic.
+health::Verdict judge_alone(const NodeMetrics& own);
 
 }  // namespace walrus::stats

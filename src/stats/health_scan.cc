@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "metadata/scan.h"
+#include "stats/tolerance.h"
 
 namespace walrus::stats {
 namespace {
@@ -27,8 +28,12 @@ void HealthScan::get(metadata::ViewPtr view, std::set<NodeId> unreachable, Done 
 io::Flow<> HealthScan::scan(metadata::ViewPtr view) {
   const io::TimePoint begun = loop_.now();
   health_ = {.self = health_.self};
-  co_await metadata::scan_partitions(
-      loop_, view, [&](const metadata::PartitionInfo& partition) { health_.add(*view, partition, unreachable_); });
+  ToleranceCount tolerance(*view);
+  co_await metadata::scan_partitions(loop_, view, [&](const metadata::PartitionInfo& partition) {
+    health_.add(*view, partition, unreachable_);
+    tolerance.add(partition);
+  });
+  tolerance_ = tolerance.result();
   next_scan_ = begun + std::min<io::Duration>(20 * (loop_.now() - begun), kMaxHealthAge);
   for (Done& done : std::exchange(waiting_, {})) done(health_);
 }

@@ -6,6 +6,7 @@
 #include <set>
 #include <vector>
 
+#include "health/facts.h"
 #include "io/flow.h"
 #include "metadata/state/nodes/health.h"
 
@@ -20,6 +21,8 @@ class HealthScan {
 
   /// `done` may run within the call. For `unreachable` see metadata::PartitionHealth::add().
   void get(metadata::ViewPtr view, std::set<NodeId> unreachable, Done done);
+  /// As of the last complete scan.
+  const health::Tolerance& tolerance() const { return tolerance_; }
 
  private:
   io::Flow<> scan(metadata::ViewPtr view);
@@ -28,6 +31,7 @@ class HealthScan {
   metadata::Version version_ = 0;  // of the last scan
   std::set<NodeId> unreachable_;   // as of the last scan
   metadata::PartitionHealth health_;
+  health::Tolerance tolerance_;
   io::TimePoint next_scan_{};
   std::vector<Done> waiting_;  // for the scan in progress
   io::RunningFlow scan_;

@@ -10,6 +10,7 @@
 #include "api/mirrors.h"
 #include "api/shared_forms.h"
 #include "base/version.h"
+#include "health/judge.h"
 #include "metadata/state/feature_level.h"
 
 namespace walrus::stats {
@@ -62,6 +63,8 @@ Json nodes_json(const std::vector<metadata::NodeInfo>& members) {
                     {"up", member.state == metadata::NodeState::kUp},
                     {"trouble", metadata::reason_of(member.degradation)}});
     if (!member.rack.empty()) list.back()["rack"] = member.rack;
+    list.back()["voter"] = member.voter;
+    list.back()["draining"] = member.draining;
   }
   return list;
 }
@@ -84,7 +87,16 @@ Json problems_json(const Problems& problems) {
                     {"text", problem.text()},
                     {"advice", problem.advice},
                     {"partition_count", problem.partitions.count},
-                    {"partitions", problem.partitions.names}});
+                    {"partitions", problem.partitions.names},
+                    {"cause", problem.cause}});
+  }
+  return list;
+}
+
+Json certificates_json(const std::vector<health::CertificateExpiry>& certificates) {
+  Json list = Json::array();
+  for (const health::CertificateExpiry& one : certificates) {
+    list.push_back({{"name", one.name}, {"flag", one.flag}, {"expires_seconds", one.expires}, {"needed", one.needed}});
   }
   return list;
 }
@@ -153,7 +165,9 @@ std::string metrics_json(const NodeMetrics& metrics) {
                {"cluster_problems", problems_json(metrics.health.problems)},
                {"scrub",
                 {{"running", metrics.scrub.running},
-                 {"finished_ms", metrics.scrub.finished_ms == 0 ? Json(nullptr) : Json(metrics.scrub.finished_ms)}}},
+                 {"finished_ms", metrics.scrub.finished_ms == 0 ? Json(nullptr) : Json(metrics.scrub.finished_ms)},
+                 {"interval_seconds", metrics.scrub.interval_seconds},
+                 {"follows_damage", metrics.scrub.follows_damage}}},
                {"clock_ms", metrics.clock_ms},
                {"oidc_error", metrics.oidc_error},
                {"nodes", nodes_json(metrics.members)},
@@ -166,6 +180,14 @@ std::string metrics_json(const NodeMetrics& metrics) {
                  {"damage_found", metrics.repair.damage_found},
                  {"healed", metrics.repair.healed}}},
                {"metadata", metadata_json(metrics)},
+               {"tolerance", health::tolerance_json(metrics.tolerance)},
+               {"disk_size_bytes", metrics.disk_size_bytes},
+               {"disk_growth_bytes_per_day", metrics.disk_growth_bytes_per_day},
+               {"certificates", certificates_json(metrics.certificates)},
+               {"has_users", metrics.has_users},
+               {"refused_tokens", metrics.refused_tokens},
+               {"cleaner_paused", metrics.cleaner.paused},
+               {"oldest_transaction_age_ms", metrics.transactions.oldest_age_ms},
                {"id", raft.node_id.value()},
                {"current_leader", id_or_null(raft.leader_id)},
                {"last_log_index", raft.last_log_index},

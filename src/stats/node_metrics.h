@@ -14,7 +14,9 @@
 #include <vector>
 
 #include "admin/mirror_status.h"
+#include "admin/transactions.h"
 #include "base/ids.h"
+#include "health/facts.h"
 #include "io/disk_class.h"
 #include "metadata/state/access/quotas.h"
 #include "metadata/state/nodes/health.h"
@@ -40,20 +42,28 @@ struct NodeMetrics {
     bool running = false;
     std::int64_t finished_ms = 0;  ///< since 1970; 0: never
     std::int64_t interval_seconds = 0;
+    bool follows_damage = false;  ///< as in node::NodeScrub
   } scrub = {};
+  std::optional<health::Tolerance> tolerance = {};  ///< nothing without a Raft leader
+  admin::OpenTransactions transactions = {};
+  std::uint64_t disk_size_bytes = 0;
+  std::uint64_t disk_growth_bytes_per_day = 0;
   std::uint64_t disk_free_bytes = 0;
   std::optional<std::uint64_t> disk_free_inodes = {};  ///< nothing: the file system has no limit
   std::uint64_t disk_reserve_bytes = 0;
   std::int64_t clock_ms = 0;  ///< since 1970
   std::uint64_t connections = 0;
   std::uint32_t shards = 0;
-  bool open_to_all = true;          ///< nobody has to log in
-  std::uint64_t logins = 0;         ///< since the start
-  std::uint64_t failed_logins = 0;  ///< since the start
+  bool open_to_all = true;  ///< nobody has to log in
+  bool has_users = false;
+  std::uint64_t refused_tokens = 0;  ///< in a row, and lately
+  std::uint64_t logins = 0;          ///< since the start
+  std::uint64_t failed_logins = 0;   ///< since the start
   /// Since the start, by metadata::QuotaKind.
   std::array<std::uint64_t, metadata::kQuotaKeys.size()> quota_violations = {};
-  std::int64_t certificate_expires = 0;  ///< seconds since 1970; 0: the node has none
-  std::string oidc_error = {};           ///< why the identity provider's keys cannot be read
+  std::int64_t certificate_expires = 0;  ///< of its chain, in seconds since 1970; 0: the node has none
+  std::vector<health::CertificateExpiry> certificates = {};
+  std::string oidc_error = {};  ///< why the identity provider's keys cannot be read
   bool io_uring = false;
   std::uint64_t lost_segments = 0;  ///< sealed segments of the cluster with no replica left
   struct Repair {
@@ -73,12 +83,11 @@ struct NodeMetrics {
     std::uint64_t output_bytes = 0;
     std::uint64_t removed_records = 0;
     std::uint64_t microseconds = 0;
-  } cleaner = {};  ///< not in METRICS
+  } cleaner = {};  ///< METRICS has only `paused`
   std::int64_t uptime_ms = 0;
 
   // Not in METRICS.
   std::int64_t started_ms = 0;  ///< since 1970
-  std::uint64_t disk_size_bytes = 0;
   struct Disk {
     std::string name;  ///< "data" or "wal"
     io::DiskFigures figures;

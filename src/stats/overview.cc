@@ -75,6 +75,15 @@ std::string_view reported_health(const metadata::TopicInfo& topic, const Cluster
   return health;
 }
 
+/// The findings as clients of 0.3 know them.
+Json with_two_severities(Json findings) {
+  for (Json& finding : findings) {
+    finding.erase("kind");
+    if (finding["severity"] != "critical") finding["severity"] = "warning";
+  }
+  return findings;
+}
+
 Json busiest_topics(const metadata::View& view, const ClusterFigures& figures, const Viewer& viewer) {
   std::vector<std::pair<float, std::string_view>> busy;
   for (const auto& [name, topic] : figures.topics) {
@@ -197,14 +206,8 @@ Json coverage_json(const metadata::View& view, const ClusterFigures& figures) {
 
 Json overview_json(const metadata::View& view, const NodeMetrics& own, const ClusterFigures& figures,
                    const Viewer& viewer) {
-  Json findings = Json::array();
   const auto may_see = [&viewer](std::string_view topic) { return viewer.sees(topic); };
-  for (const Finding& finding : find_problems(view, own, figures, may_see)) {
-    findings.push_back({{"severity", finding.critical ? "critical" : "warning"},
-                        {"text", finding.text},
-                        {"advice", finding.advice},
-                        {"subject", finding.subject}});
-  }
+  const Json verdict = health::verdict_json(judge_cluster(view, own, figures, may_see));
   Json groups = Json::array();
   for (const GroupFigures& group : figures.groups) {
     if (groups.size() == kOverviewRows || group.lag_records() == 0) break;
@@ -212,7 +215,8 @@ Json overview_json(const metadata::View& view, const NodeMetrics& own, const Clu
   }
   Json json{{"node_id", own.raft.node_id.value()},
             {"cluster_id", view.cluster_id().hex()},
-            {"findings", std::move(findings)},
+            {"health", verdict},
+            {"findings", with_two_severities(verdict["findings"])},
             {"coverage", coverage_json(view, figures)},
             {"topics", view.topic_count()},
             {"partitions", view.partition_count()},

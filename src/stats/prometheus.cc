@@ -15,6 +15,7 @@
 
 #include "base/version.h"
 #include "stats/exposition.h"
+#include "stats/findings.h"
 #include "stats/process.h"
 
 namespace walrus::stats {
@@ -115,6 +116,18 @@ void add_problem_series(Exposition& out, const NodeMetrics& metrics, const Viewe
   for (const std::string& labels : named) out.sample(labels, 1);
 }
 
+void add_health_series(Exposition& out, const NodeMetrics& metrics) {
+  const health::Verdict verdict = judge_alone(metrics);
+  out.family("findings", "gauge", "what this node finds wrong with itself and with the cluster");
+  for (const health::Kind& kind : health::kKinds) {
+    out.sample(
+        label("kind", kind.name) + "," + label("severity", health::kSeverityNames[std::to_underlying(kind.severity)]),
+        std::ranges::count_if(verdict.findings, [&](const auto& one) { return one.kind.name == kind.name; }));
+  }
+  out.gauge("node_failures_tolerated", "nodes that may fail before Raft or a partition stops",
+            verdict.tolerance ? verdict.tolerance->nodes : 0);
+}
+
 void add_client_series(Exposition& out, const NodeMetrics& metrics) {
   out.counter("logins_total", "logins of clients", metrics.logins);
   out.counter("failed_logins_total", "logins with a wrong user, password or token", metrics.failed_logins);
@@ -183,7 +196,7 @@ void add_node_series(Exposition& out, const NodeMetrics& metrics) {
   out.gauge("oidc_keys_failing", "1 while the identity provider's keys cannot be read",
             std::uint64_t{metrics.oidc_error.empty() ? 0U : 1U});
   if (metrics.certificate_expires != 0) {
-    out.gauge("certificate_expires_timestamp_seconds", "when the node's certificate ends",
+    out.gauge("certificate_expires_timestamp_seconds", "the earliest expiry in the node's certificate chain",
               static_cast<std::uint64_t>(metrics.certificate_expires));
   }
   out.gauge("clock_timestamp_seconds", "the time by this node's clock", metrics.clock_ms / 1'000);
@@ -352,7 +365,8 @@ std::string prometheus_text(const Collector& collector, const metadata::View& vi
   add_node_series(out, collector.node());
   add_disk_series(out, collector.node());
   add_problem_series(out, collector.node(), viewer);
-  const admin::OpenTransactions open = collector.transactions();
+  add_health_series(out, collector.node());
+  const admin::OpenTransactions& open = collector.node().transactions;
   out.gauge("transactions_open", "open transactions of the cluster", open.count);
   out.gauge("oldest_transaction_age_seconds", "for how long the oldest of them has been open",
             static_cast<double>(open.oldest_age_ms) / 1e3);

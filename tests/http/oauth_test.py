@@ -192,6 +192,14 @@ class OauthTest(ApiCase):
         until(lambda: put() == "OK\n", "the shell reads the new token")
         self.assertEqual(self.cli(self.first, "get", "orders", login=["--tls-ca", self.ca, "--token-file", file]), "x\n")
 
+    def test_status_warns_while_all_tokens_are_refused(self):
+        self.secure()
+        for _ in range(3):
+            self.refused(self.http(self.issuer.token(aud="another")).send("GET /topics"), 401, "another")
+        self.assertIn("Warning: node 1 has refused all of the last 3 OAuth tokens", self.cli(self.first, "status", "--wait", "60"))
+        self.http(self.issuer.token())("GET /topics")
+        self.assertNotIn("tokens", self.cli(self.first, "status"))
+
     def test_keys_rotate_and_outlast_the_provider(self):
         self.secure()
         old, new = self.http(self.issuer.token()), self.http(self.issuer.token("next"))

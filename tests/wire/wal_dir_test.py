@@ -146,7 +146,13 @@ class WalDir(NodeCase):
     def assert_tells_of_a_loss(self):
         self.launch(self.one, "--wal-dir", self.wal)
         self.await_log(self.one, "are missing, though they were durable")
-        until(lambda: "(t)" in self.try_cli(self.one, "status").stdout, "status names the partition")
+
+        def names_the_partition():
+            status = self.try_cli(self.one, "status").stdout
+            self.assertNotIn("All is well", status)
+            return "(t)" in status
+
+        until(names_the_partition, "status names the partition")
         self.assertTrue(Client([self.one]).once("PUT t 0").startswith(b"ERR"))
 
     def witnesses(self):

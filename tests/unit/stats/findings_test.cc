@@ -2,11 +2,13 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <nlohmann/json.hpp>
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
+#include "base/version.h"
 #include "tests/fakes/fake_metadata.h"
 
 namespace walrus::stats {
@@ -15,7 +17,7 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-/// One healthy node, which took a second to answer.
+/// Node 9 asks node 1, which takes a second to answer, and sends only the fields that 0.3 has.
 class Findings : public testing::Test {
  protected:
   static constexpr std::int64_t kNowS = 1'700'000'000;
@@ -23,7 +25,10 @@ class Findings : public testing::Test {
 
   Findings() {
     cluster_.add_node(NodeId(1));
+    own_.raft.node_id = NodeId(9);
     own_.raft.leader_id = NodeId(1);
+    own_.metadata_version = 1;
+    report_.set_version(software_version());
     figures_.asked_ms = (kNowS - 1) * 1'000;
     figures_.answered_ms = kNowS * 1'000;
     report_.set_clock_ms(kNowS * 1'000);
@@ -32,9 +37,10 @@ class Findings : public testing::Test {
   std::vector<std::string> texts() {
     std::vector<std::string> found;
     const auto may_see = [](std::string_view topic) { return topic != "secret"; };
-    for (const Finding& finding : find_problems(*cluster_.view(), own_, figures_, may_see)) {
-      EXPECT_FALSE(finding.advice.empty());
-      found.push_back((finding.critical ? "!" : "") + finding.text);
+    const auto verdict = health::verdict_json(judge_cluster(*cluster_.view(), own_, figures_, may_see));
+    for (const auto& finding : verdict.at("findings")) {
+      EXPECT_TRUE(finding.at("advice") != "");
+      found.push_back((finding.at("severity") == "critical" ? "!" : "") + finding.at("text").get<std::string>());
     }
     return found;
   }
@@ -59,9 +65,9 @@ TEST_F(Findings, TheTimeThatAnAnswerTookIsNotBlamedOnTheClock) {
     EXPECT_THAT(texts(), IsEmpty());
   }
   report_.set_clock_ms(figures_.asked_ms - 2'001);
-  EXPECT_THAT(texts(), ElementsAre("The clock of node 1 differs from this node's by -2 s."));
+  EXPECT_THAT(texts(), ElementsAre("The clock of node 1 is 2.0 s behind that of node 9."));
   report_.set_clock_ms(figures_.answered_ms + 5'000);
-  EXPECT_THAT(texts(), ElementsAre("The clock of node 1 differs from this node's by 5 s."));
+  EXPECT_THAT(texts(), ElementsAre("The clock of node 1 is 5.0 s ahead of that of node 9."));
 }
 
 TEST_F(Findings, ACertificateIsNamedInItsLastThirtyDaysAndIsCriticalAfterThem) {
@@ -84,16 +90,27 @@ TEST_F(Findings, ANodesProblemNamesOnlyThePartitionsThatTheViewerMaySee) {
               ElementsAre("!Node 1: 2 partitions cannot be written to (logs, and others): the leader's disk is full."));
 }
 
+TEST_F(Findings, PartitionsAreHiddenInTheMetricsOfANewerNodeToo) {
+  NodeMetrics other = own_;
+  other.raft.node_id = NodeId(1);
+  other.metadata_version = 2;
+  other.problems.add(ProblemKind::kBadReplica, "secret#1", "it lags", "Wait.");
+  other.health.problems.add(ProblemKind::kUnreadable, "secret", "it is lost", "Trim it.");
+  report_.set_metrics(metrics_json(other));
+  EXPECT_THAT(texts(), ElementsAre("!1 partition cannot be read in full: it is lost.",
+                                   "Node 1: 1 partition has a bad replica: it lags."));
+}
+
 TEST_F(Findings, TheCriticalOnesComeFirst) {
   cluster_.add_node(NodeId(2));
   own_.raft.leader_id.reset();
   own_.backup.emplace().error = "no space";
   own_.health.problems.add(ProblemKind::kUnreadable, "logs", "it is lost", "Trim it.");
   own_.health.under_replicated = 2;
-  EXPECT_THAT(
-      texts(),
-      ElementsAre("!This node knows no Raft leader.", "!1 partition cannot be read in full (logs): it is lost.",
-                  "The backup is held up: no space.", "Node 2 does not answer.", "2 partitions are under-replicated."));
+  EXPECT_THAT(texts(),
+              ElementsAre("!Node 9 knows no Raft leader.", "!1 partition cannot be read in full (logs): it is lost.",
+                          "Node 2 does not answer.", "Partitions with fewer copies than they want: 2.",
+                          "The backup is held up: no space."));
 }
 
 }  // namespace
