@@ -1,5 +1,6 @@
 # Prometheus's alerts for Walrus: docs/operating/monitoring.md. Each cluster needs a job of its own, with "walrus" in its name.
 # Every node reports the gauges of the whole cluster, so the rules take their maximum.
+# Where a rule reads walrus_findings, the threshold is that of `walrus-cli status`.
 groups:
   - name: walrus-critical
     rules:
@@ -58,14 +59,14 @@ groups:
           summary: "The backup of {{ $labels.job }} has no recent recovery point."
           description: "walrus-cli status says what holds it up. The first backup of much data takes a while."
       - alert: WalrusDiskNearlyFull
-        expr: walrus_disk_free_bytes / walrus_disk_size_bytes < 0.1
+        expr: walrus_disk_free_bytes / walrus_disk_size_bytes and on (job, instance) walrus_findings{kind="disk_nearly_full"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free."
           description: "Shorten the retention of large topics, or enlarge the disk."
       - alert: WalrusInodesNearlyGone
-        expr: walrus_disk_free_inodes < 2000
+        expr: walrus_disk_free_inodes and on (job, instance) walrus_findings{kind="inodes_nearly_gone"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -81,17 +82,25 @@ groups:
           summary: "At this rate the disk of {{ $labels.instance }} is full within 4 hours."
           description: "Shorten the retention of large topics, or enlarge the disk."
       - alert: WalrusMetadataFull
-        expr: max by (job) (sum without (table) (walrus_metadata_bytes) / walrus_metadata_budget_bytes) >= 0.99
+        expr: max by (job) (walrus_findings{kind="metadata_full"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} refuses new topics, groups and transactional ids, or is about to."
           description: "walrus-cli status shows which table takes the metadata's budget. Delete what is unused, or raise --metadata-bytes."
+      - alert: WalrusCertificateExpired
+        expr: walrus_findings{kind="certificate_expired"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A certificate that {{ $labels.instance }} needs has expired."
+          description: "New connections fail. Check the files of --tls-cert, --tls-ca and --tls-client-ca."
 
   - name: walrus-warning
     rules:
       - alert: WalrusMetadataNearlyFull
-        expr: max by (job) (sum without (table) (walrus_metadata_bytes) / walrus_metadata_budget_bytes) >= 0.8
+        expr: >-
+          max by (job) (sum without (table) (walrus_metadata_bytes) / walrus_metadata_budget_bytes
+          and on (job, instance) walrus_findings{kind=~"metadata_nearly_full|metadata_full"} > 0)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -151,7 +160,7 @@ groups:
         # A node that has never finished one counts from its start.
         expr: >-
           ((time() - (walrus_scrub_finished_timestamp_seconds > 0)) or walrus_uptime_seconds)
-          > 2 * (walrus_scrub_interval_seconds > 0)
+          and on (job, instance) walrus_findings{kind="scrub_late"} > 0
         for: 1h
         labels: {severity: warning}
         annotations:
@@ -205,7 +214,7 @@ groups:
           summary: "The group {{ $labels.group }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}."
           description: "Its consumers have stopped or are too slow. Delete the group if it is not used any more."
       - alert: WalrusTransactionOpen
-        expr: max by (job) (walrus_oldest_transaction_age_seconds) > 300
+        expr: max by (job) (walrus_oldest_transaction_age_seconds and on (job, instance) walrus_findings{kind="long_transaction"} > 0)
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -264,18 +273,33 @@ groups:
           summary: "{{ $labels.instance }} fails {{ $value | humanizePercentage }} of the requests."
           description: "The label code of walrus_request_errors_total names the errors."
       - alert: WalrusCertificateExpires
-        expr: walrus_certificate_expires_timestamp_seconds - time() < 30 * 86400
+        expr: sum without (kind, severity) (walrus_findings{kind=~"certificate_expiring|certificate_expired"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of {{ $labels.instance }} has less than 30 days left."
-          description: "Replace its files."
+          summary: "A certificate in the files of {{ $labels.instance }} has less than 30 days left."
+          description: "walrus-cli status names it. Replace its file."
+      - alert: WalrusFailureNotTolerated
+        expr: max by (job, kind) (walrus_findings{kind=~"no_failure_tolerated|rack_failure_not_tolerated"}) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The failure of one node or rack can stop {{ $labels.job }}, or some of its partitions."
+          description: "walrus-cli status names the cause and the next step."
+      - alert: WalrusFinding
+        # The kinds that no other rule covers.
+        expr: walrus_findings{kind=~"not_voting|unchecked|disk_filling|tokens_refused|open_to_all"} > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.kind }}."
+          description: "walrus-cli status names the cause and the next step."
       - alert: WalrusOidcKeysFailing
         expr: walrus_oidc_keys_failing > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot read the keys of the identity provider."
-          description: "Its log has the cause. The keys that it has work for a day, unless it restarts."
+          description: "Its log has the cause. The keys that it has work for a day."
       - alert: WalrusFailedLogins
         expr: sum by (job) (rate(walrus_failed_logins_total[5m])) > 1
         for: 10m

@@ -11,6 +11,7 @@ from scraping import SHIPPED, needs_prometheus
 GROUP = '{topic="t",group="g",kind="kafka"}'
 IDS = 'walrus_metadata_bytes{table="transactional_ids"}'
 PROBLEMS = 'walrus_problems{{kind="{}"}}'
+FINDINGS = 'walrus_findings{{kind="{}"}}'
 NAMED = 'walrus_partition_problem{kind="unreadable",partition="t"}'
 WRITES = 'walrus_request_duration_seconds_bucket{{op="write",le="{}"}}'
 # Two hours, a sample a minute. A number is a constant, and a pair is a first value and a step.
@@ -24,7 +25,9 @@ HEALTHY = {"up": 1, "walrus_raft_has_leader": 1, "walrus_partitions_unavailable"
            "walrus_metadata_budget_bytes": 1000, IDS: 400, 'walrus_metadata_bytes{table="offsets"}': 390,
            "walrus_backup_late": 0, "walrus_backup_failing": 0, "walrus_backup_successors": 0, "walrus_backup_held": 0,
            "walrus_oldest_transaction_age_seconds": 200, "walrus_cleaner_failed_passes_total": 3, "walrus_cleaner_paused": 0,
-           "walrus_certificate_expires_timestamp_seconds": 40 * 86400, "walrus_oidc_keys_failing": 0,
+           "walrus_oidc_keys_failing": 0,
+           **{FINDINGS.format(kind): 0 for kind in ("disk_nearly_full", "inodes_nearly_gone", "scrub_late", "long_transaction",
+                                                    "metadata_full", "certificate_expired", "no_failure_tolerated", "disk_filling")},
            **{PROBLEMS.format(kind): 0 for kind in ("unreadable", "bad_replica", "disk_full")}, "walrus_disk_free_inodes": 50000,
            "walrus_scrub_finished_timestamp_seconds": (1, 60), "walrus_scrub_interval_seconds": 600,
            "walrus_clock_timestamp_seconds": (2, 60)}
@@ -41,16 +44,16 @@ CASES = [("", {}, BOTH),
          ("", {PROBLEMS.format("unreadable"): 1, NAMED: 1, "walrus_raft_has_leader": 0}, not BOTH),
          ("NodeProblem", {PROBLEMS.format("disk_full"): 1}, not BOTH),
          ("BadReplicas", {PROBLEMS.format("bad_replica"): 3}, not BOTH),
-         ("InodesNearlyGone", {"walrus_disk_free_inodes": 500}, not BOTH),
-         ("ScrubLate", {"walrus_scrub_finished_timestamp_seconds": 1}, not BOTH),
-         ("ScrubLate", {"walrus_scrub_finished_timestamp_seconds": 0}, not BOTH),
+         ("InodesNearlyGone", {FINDINGS.format("inodes_nearly_gone"): 1}, not BOTH),
+         ("ScrubLate", {FINDINGS.format("scrub_late"): 1}, not BOTH),
+         ("ScrubLate", {FINDINGS.format("scrub_late"): 1, "walrus_scrub_finished_timestamp_seconds": 0}, not BOTH),
          ("", {"walrus_scrub_finished_timestamp_seconds": 0, "walrus_scrub_interval_seconds": 0}, BOTH),
          ("ClockOff", {"walrus_clock_timestamp_seconds": (-7200, 60)}, not BOTH),
          ("SegmentsLost", {"walrus_lost_segments": 1}, not BOTH),
-         ("DiskNearlyFull", {"walrus_disk_free_bytes": 900}, not BOTH),
+         ("DiskNearlyFull", {FINDINGS.format("disk_nearly_full"): 1}, not BOTH),
          ("DiskFillsUp", {"walrus_disk_free_bytes": (6000, -30)}, not BOTH),
-         ("MetadataNearlyFull", {IDS: 410}, BOTH),
-         ("MetadataNearlyFull MetadataFull", {IDS: 605}, BOTH),
+         ("MetadataNearlyFull", {FINDINGS.format("metadata_nearly_full"): 1}, BOTH),
+         ("MetadataNearlyFull MetadataFull", {FINDINGS.format("metadata_full"): 1}, BOTH),
          ("BackupLate", {"walrus_backup_late": 1}, BOTH),
          ("BackupFailing", {"walrus_backup_failing": 1}, BOTH),
          ("BackupHasAnotherCluster", {"walrus_backup_successors": 1}, BOTH),
@@ -67,7 +70,7 @@ CASES = [("", {}, BOTH),
          ("GroupBehind", {"walrus_group_lag_seconds" + GROUP: (0, 60)}, not BOTH),
          ("GroupBehind", {"walrus_group_lag_seconds" + GROUP: 400}, not BOTH),
          ("", {"walrus_group_lag_seconds" + GROUP: (90000, -60)}, not BOTH),
-         ("TransactionOpen", {"walrus_oldest_transaction_age_seconds": (0, 60)}, BOTH),
+         ("TransactionOpen", {FINDINGS.format("long_transaction"): 1}, BOTH),
          ("", {"walrus_mirror_partitions_stopped": 0, "walrus_mirror_problems": 0, "walrus_mirror_lag_seconds": 200}, BOTH),
          ("MirrorStopped", {"walrus_mirror_partitions_stopped": 1}, BOTH),
          ("MirrorFailing", {"walrus_mirror_problems": 1}, BOTH),
@@ -76,7 +79,10 @@ CASES = [("", {}, BOTH),
          ("CompactionPaused", {"walrus_cleaner_paused": 1}, not BOTH),
          ("SlowWrites", {WRITES.format("0.5"): (0, 900)}, not BOTH),
          ("ServerErrors", {'walrus_request_errors_total{fault="server"}': (0, 20)}, not BOTH),
-         ("CertificateExpires", {"walrus_certificate_expires_timestamp_seconds": 20 * 86400}, not BOTH),
+         ("CertificateExpires", {FINDINGS.format("certificate_expiring"): 1}, not BOTH),
+         ("CertificateExpires CertificateExpired", {FINDINGS.format("certificate_expired"): 1}, not BOTH),
+         ("FailureNotTolerated", {FINDINGS.format("no_failure_tolerated"): 1}, BOTH),
+         ("Finding", {FINDINGS.format("disk_filling"): 1}, not BOTH),
          ("OidcKeysFailing", {"walrus_oidc_keys_failing": 1}, not BOTH),
          ("FailedLogins", {"walrus_failed_logins_total": (0, 90)}, not BOTH)]
 
