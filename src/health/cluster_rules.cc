@@ -75,16 +75,18 @@ void check_tolerance(const ClusterFacts& cluster, Findings& findings) {
 
 /// Why the failure of some rack is not tolerated; empty if it is, or if no node has a rack.
 std::string rack_risk(const ClusterFacts& cluster) {
-  std::map<std::string, std::size_t> racks;  // the number of nodes in each
-  for (const Member& member : cluster.members) ++racks[member.rack];
+  std::map<std::string, std::size_t> racks;  // the number of voters in each
+  for (const Member& member : cluster.members) racks[member.rack] += member.voter ? 1 : 0;
   if (racks.erase("") > 0 && !racks.empty()) return "Some nodes have no --rack; they count as one rack.";
   if (racks.empty()) return {};
   if (racks.size() < kFewestThatTolerateOne) {
     return fmt::format("The nodes stand in {}; it takes 3 to bear the loss of any one.", counted(racks.size(), "rack"));
   }
-  const std::size_t majority = std::min<std::size_t>(cluster.members.size(), limits::kMaxVoters) / 2 + 1;
+  // Versions before 0.4 do not say which nodes vote, so all of them count.
+  const auto voters = static_cast<std::size_t>(std::ranges::count_if(cluster.members, &Member::voter));
+  const std::size_t majority = std::min(voters, limits::kMaxVoters) / 2 + 1;
   for (const auto& [rack, count] : racks) {
-    if (cluster.members.size() - count >= majority) continue;
+    if (voters - count >= majority) continue;
     return fmt::format("Without rack {} the Raft voters have no majority; add a node in another rack.", rack);
   }
   if (!cluster.tolerance || cluster.tolerance->nodes == 0 || cluster.tolerance->vital_racks.empty()) return {};
@@ -133,8 +135,8 @@ void check_cluster(const NodeFacts& node, Findings& findings) {
   check_partitions(cluster, findings);
   check_tolerance(cluster, findings);
   if (std::string risk = rack_risk(cluster); !risk.empty()) {
-    findings.push_back({kind("rack_failure_not_tolerated"), std::move(risk),
-                        "Keep nodes running in at least three racks, with fewer than half of them in each."});
+    findings.push_back(
+        {kind("rack_failure_not_tolerated"), std::move(risk), "Keep nodes running in at least three racks."});
   }
   check_metadata(node, findings);
   check_backup(cluster.backup, findings);

@@ -1,6 +1,7 @@
 #include "metadata/service/membership.h"
 
 #include <algorithm>
+#include <string_view>
 #include <vector>
 
 #include "base/limits.h"
@@ -10,6 +11,19 @@ namespace walrus::metadata {
 namespace {
 
 using Kind = MembershipStep::Kind;
+
+constexpr std::size_t kThreeRacks = 3;
+
+/// The nodes are in three racks, two of which have a single node. Of more than three voters, the third rack would have
+/// at least half.
+bool needs_one_voter_per_rack(const Nodes& nodes) {
+  std::map<std::string_view, std::size_t> racks;
+  for (const auto& [id, node] : nodes) {
+    if (node.state != NodeState::kRemoved) ++racks[node.rack];
+  }
+  const auto single = std::ranges::count_if(racks, [](const auto& rack) { return rack.second == 1; });
+  return racks.size() == kThreeRacks && !racks.contains("") && single >= 2;
+}
 
 bool belongs(const raft::Member& member, const std::map<NodeId, NodeInfo>& nodes) {
   const auto node = nodes.find(member.node_id);
@@ -59,10 +73,11 @@ std::optional<MembershipStep> addition(const raft::Members& members, const std::
   return std::nullopt;
 }
 
-std::vector<NodeId> voters_of(const raft::Members& members) {
+/// Without those that are about to leave the group.
+std::vector<NodeId> voters_of(const raft::Members& members, const Nodes& nodes) {
   std::vector<NodeId> voters;
   for (const raft::Member& member : members) {
-    if (member.role == raft::MemberRole::kVoter) voters.push_back(member.node_id);
+    if (member.role == raft::MemberRole::kVoter && belongs(member, nodes)) voters.push_back(member.node_id);
   }
   return voters;
 }
@@ -76,7 +91,7 @@ std::optional<NodeId> next_voter(const raft::Members& members, const Nodes& node
     if (member.role == raft::MemberRole::kVoter || node == nodes.end()) continue;
     if (node->second.stays() && caught_up(member.raft_id)) ready.push_back(member.node_id);
   }
-  spread_over_racks(nodes, ready, voters_of(members));
+  spread_over_racks(nodes, ready, voters_of(members, nodes));
   return ready.empty() ? std::nullopt : std::optional(ready.front());
 }
 
@@ -90,20 +105,34 @@ std::optional<MembershipStep> promotion(const raft::Members& members, const Node
                                         const std::function<bool(RaftId)>& caught_up) {
   if (raft::count_voters(members) >= limits::kMaxVoters) return std::nullopt;
   const std::optional<NodeId> node = next_voter(members, nodes, caught_up);
-  return node ? std::optional(with_role(members, *node, raft::MemberRole::kVoter)) : std::nullopt;
+  if (!node) return std::nullopt;
+  const std::vector<NodeId> voters = voters_of(members, nodes);
+  if (needs_one_voter_per_rack(nodes) && voters.size() >= kThreeRacks && count_in_rack(nodes, voters, *node) > 0) {
+    return std::nullopt;
+  }
+  return with_role(members, *node, raft::MemberRole::kVoter);
 }
 
-/// Demotes a voter in favour of a member whose rack has two voters fewer than its own.
+/// Demotes a voter in favour of a member whose rack has two voters fewer than its own, or to leave one voter in each of
+/// three racks. Voters that do not respond go first.
 std::optional<MembershipStep> demotion(const raft::Members& members, const Nodes& nodes, RaftId leader,
                                        const std::function<bool(RaftId)>& caught_up) {
-  const std::optional<NodeId> waiting = has_racks(nodes) ? next_voter(members, nodes, caught_up) : std::nullopt;
-  if (!waiting) return std::nullopt;
-  const std::vector<NodeId> voters = voters_of(members);
-  for (const NodeId voter : in_fullest_racks(nodes, voters)) {
-    if (count_in_rack(nodes, voters, voter) < count_in_rack(nodes, voters, *waiting) + 2) break;
-    if (std::ranges::find(members, voter, &raft::Member::node_id)->raft_id == leader) continue;
-    MembershipStep step = with_role(members, voter, raft::MemberRole::kObserver);
-    if (has_quorum(step.members, leader, caught_up)) return step;
+  if (!has_racks(nodes)) return std::nullopt;
+  const std::vector<NodeId> voters = voters_of(members, nodes);
+  std::size_t most_in_a_rack = 1;
+  if (!needs_one_voter_per_rack(nodes) || count_racks(nodes, voters) < kThreeRacks) {
+    const std::optional<NodeId> waiting = next_voter(members, nodes, caught_up);
+    if (!waiting) return std::nullopt;
+    most_in_a_rack += count_in_rack(nodes, voters, *waiting);
+  }
+  for (const bool responds : {false, true}) {
+    for (const NodeId voter : in_fullest_racks(nodes, voters)) {
+      if (count_in_rack(nodes, voters, voter) <= most_in_a_rack) break;
+      const RaftId id = std::ranges::find(members, voter, &raft::Member::node_id)->raft_id;
+      if (id == leader || caught_up(id) != responds) continue;
+      MembershipStep step = with_role(members, voter, raft::MemberRole::kObserver);
+      if (has_quorum(step.members, leader, caught_up)) return step;
+    }
   }
   return std::nullopt;
 }
@@ -130,7 +159,8 @@ std::optional<std::size_t> max_replicas_while_growing(const std::map<NodeId, Nod
       ++waiting;
     }
   }
-  if (waiting == 0 || voters >= limits::kMaxVoters) return std::nullopt;
+  if (waiting == 0 || voters >= (needs_one_voter_per_rack(nodes) ? kThreeRacks : limits::kMaxVoters))
+    return std::nullopt;
   return voters;
 }
 

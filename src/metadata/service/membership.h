@@ -3,6 +3,8 @@
 // Every node of the table that is not removed becomes a member: at first a non-voting member, which only gets the log.
 // Once it has caught up it becomes a voter, if there are fewer than limits::kMaxVoters voters. A member whose node was
 // removed (or replaced by one with another disk) leaves, once a majority of the voters that stay responds.
+//
+// With three racks or more, the voters are chosen so that any one rack may fail, even if fewer nodes vote then.
 #pragma once
 
 #include <functional>

@@ -51,6 +51,42 @@ TEST(Membership, VotersMakeRoomUntilNoRackHasAMajority) {
   EXPECT_EQ(members.front().role, raft::MemberRole::kVoter) << "the leader";
 }
 
+TEST(Membership, TheVotersSettleSoThatAnyOfThreeOrMoreRacksMayFail) {
+  std::mt19937_64 random(test_seed());
+  for (int trial = 0; trial < 500; ++trial) {
+    const std::uint64_t size = 1 + random() % 9;
+    const std::uint64_t rack_count = 1 + random() % 4;
+    std::vector<NodeInfo> infos;
+    raft::Members members;
+    std::string racks;
+    for (std::uint64_t id = 1; id <= size; ++id) {
+      racks += infos.emplace_back(node(id)).rack = static_cast<char>('a' + random() % rack_count);
+      members.push_back(id == 1 || (id <= limits::kMaxVoters && random() % 2 == 0) ? voter(id) : standby(id));
+    }
+    SCOPED_TRACE(racks);
+    auto nodes = table(infos);
+    int steps = 0;
+    for (MembershipStep step;
+         (step = next_membership_step(members, nodes, RaftId(101), always)).kind == Kind::kChange;) {
+      ASSERT_GE(raft::count_voters(step.members), std::min<std::size_t>(raft::count_voters(members), 3));
+      members = step.members;
+      ASSERT_LE(++steps, 10);
+    }
+    std::multiset<std::string> voting;
+    for (const raft::Member& member : members) {
+      NodeInfo& info = nodes.at(member.node_id);
+      info.voter = member.role == raft::MemberRole::kVoter;
+      if (info.voter) voting.insert(info.rack);
+    }
+    EXPECT_FALSE(max_replicas_while_growing(nodes)) << "no topic waits for more voters";
+    if (std::set(racks.begin(), racks.end()).size() < 3) {
+      ASSERT_EQ(voting.size(), std::min<std::size_t>(size, limits::kMaxVoters));
+      continue;
+    }
+    for (const std::string& rack : voting) ASSERT_LT(2 * voting.count(rack), voting.size()) << rack;
+  }
+}
+
 TEST(Membership, ANewNodeBecomesAStandbyFirstAndAVoterOnceItHasCaughtUp) {
   const auto nodes = table({node(1), node(2)});
   const auto first = next_membership_step({voter(1)}, nodes, RaftId(101), never);
