@@ -136,6 +136,7 @@ std::optional<NodeFacts> parse_facts(std::string_view text) {
                  .scrub = {.finished_ms = scrub["finished_ms"].time(),
                            .interval_seconds = scrub["interval_seconds"].time(),
                            .follows_damage = scrub["follows_damage"].flag()},
+                 .copies_without_space = metrics["repair"]["without_space"].count(),
                  .cleaner_paused = metrics["cleaner_paused"].flag(),
                  .oidc_error = metrics["oidc_error"].text(),
                  .refused_tokens = metrics["refused_tokens"].count(),

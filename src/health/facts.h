@@ -89,6 +89,7 @@ struct NodeFacts {
     std::int64_t interval_seconds = 0;
     bool follows_damage = false;
   } scrub = {};
+  std::uint64_t copies_without_space = 0;
   bool cleaner_paused = false;
   std::vector<CertificateExpiry> certificates = {};
   std::string oidc_error = {};

@@ -86,6 +86,13 @@ void check_background_work(const NodeFacts& node, Findings& findings) {
         {kind("scrub_late"), fmt::format("node {} has finished no scrub for two intervals", node.id),
          "Damage may go unnoticed. Run `walrus-cli scrub --wait`, and raise --scrub-interval-s if that takes longer."});
   }
+  if (node.copies_without_space > 0) {
+    findings.push_back({kind("repair_paused"),
+                        fmt::format("node {} does not copy {}, to leave disk space for writers", node.id,
+                                    counted(node.copies_without_space, "segment")),
+                        "Bring back the node that is down or draining, if there is one. Otherwise add a node, enlarge "
+                        "the disk, or trim topics."});
+  }
   if (node.cleaner_paused) {
     findings.push_back({kind("compaction_paused"), fmt::format("compaction is paused on node {}", node.id),
                         "Compacted topics grow, and erased values stay. Turn --pause-cleaner off."});

@@ -79,7 +79,9 @@ void Shard::open_background_work() {
   const Options& options = node_.options_;
   const NodeId self = node_.id();
   const auto owns = [this](std::string_view partition) { return node_.brokers_.shard_of(partition) == number_; };
-  const auto free_bytes = [volume = options.engine.volume] { return volume->available().bytes; };
+  const auto space = [volume = options.engine.volume] {
+    return controller::DiskSpaceLeft{volume->available(), volume->space().size_bytes};
+  };
   failover_.emplace(loop, transport, metadata, broker_->replicas(), self, owns,
                     options.leader.may_have_lost || !options.leader.fsync.always(), options.restart_wait);
   decltype(controller::Repair::Shard::read_bucket) read_bucket;
@@ -102,7 +104,7 @@ void Shard::open_background_work() {
                                 .owns = owns,
                                 .on_leftover = [this](PartitionId partition) { file_deletion_->check(partition); },
                                 .read_bucket = read_bucket},
-      controller::RepairOptions{.self = self, .grace = options.leader.restart_grace, .free_bytes = free_bytes},
+      controller::RepairOptions{.self = self, .grace = options.leader.restart_grace, .space = space},
       node_.repair_counters_);
   scrubber_.emplace(
       controller::Scrubber::Shard{

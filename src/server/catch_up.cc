@@ -24,10 +24,11 @@ CatchUp::CatchUp(io::Loop& loop, node::Node& node, io::Task on_done)
 
 void CatchUp::check() {
   const metadata::ViewPtr view = node_.view();
+  const controller::RepairCounters& repair = node_.repair_counters();
   const bool is_member = node_.metadata().client().in_contact() && view->is_up(node_.id());
   if (node_.replica_behind().exchange(false) || !is_member) behind_at_ = loop_.now();
   if (loop_.now() - behind_at_ >= kLeadersHeardAfter &&
-      metadata::count_lacking_replicas(*view, node_.id()) <= node_.repair_counters().without_source) {
+      metadata::count_lacking_replicas(*view, node_.id()) <= repair.without_source + repair.without_space) {
     return on_done_();
   }
   next_check_ = loop_.after(kCatchUpCheckInterval, [this] { check(); });

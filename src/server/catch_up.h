@@ -2,8 +2,8 @@
 //
 // The node has caught up when no segment lacks a replica that it could store, and no leader has lately shown one of its
 // replicas of an open segment to be behind. From then on it stays caught up: a later loss of another node must not make
-// this one unready. Nor must another node's damage: a segment of which no intact replica is left does not count. Node
-// loop only.
+// this one unready. Nor must another node's damage: a segment of which no intact replica is left does not count.
+// Neither does one for which the node has no space. Node loop only.
 #pragma once
 
 #include "io/loop.h"

@@ -74,6 +74,7 @@ struct NodeMetrics {
     std::uint64_t scrubbed_bytes = 0;
     std::uint64_t damage_found = 0;
     std::uint64_t healed = 0;
+    std::uint64_t without_space = 0;
   } repair = {};
   struct Cleaner {
     bool paused = false;

@@ -1,6 +1,8 @@
 """Real file systems that Walrus alone has filled. Each node has a tmpfs, in a mount namespace that outlives its process."""
 
 import json
+import os
+import pathlib
 import subprocess
 
 from node_case import WALRUSD, NodeCase
@@ -26,9 +28,9 @@ class FullDisks(NodeCase):
         node.program.chmod(0o755)
         return node
 
-    def run_node(self, node, first):
+    def run_node(self, node, first, *flags):
         with open(self.folder / f"log{node.number}", "a") as log:
-            node.start(node.program, first, ["--shards", "2"], log)
+            node.start(node.program, first, ["--shards", "2", *flags], log)
         self.addCleanup(self.end, node, node.process)
 
     def fill(self, size, options, segment_entries, value):
@@ -77,6 +79,32 @@ class FullDisks(NodeCase):
         client.ask("DELETE filler")
         until(lambda: client.once("PUT kept 2").startswith(b"OK"), "writes resume")
         self.assertIn("All is well.", self.cli(nodes[0], "status", "--wait", "60"))
+
+    def test_repair_leaves_space_for_writers_and_continues_when_there_is_more(self):
+        nodes = [self.on_own_disk(number, "size=512m") for number in range(1, 5)]
+        for node in nodes:
+            self.run_node(node, nodes[0], "--repair-grace-s", "1")
+        until(lambda: all(node.metrics().get("voters") == 4 for node in nodes), "all nodes vote")
+        *others, lost = nodes
+        client = Client(others)
+        client.ask("REGISTER kept segment_entries=2")
+        for value in range(24):
+            client.ask(f"PUT kept {value}")
+        self.cli(lost, "status", "--wait", "60")
+        ballast = [pathlib.Path(f"/proc/{node.process.pid}/root{node.folder}/ballast") for node in others]
+        for path in ballast:  # leaves the reserve of 28 MiB, and 13 % of the volume
+            with open(path, "wb") as file:
+                disk = os.fstatvfs(file.fileno())
+                os.posix_fallocate(file.fileno(), 0, disk.f_bavail * disk.f_frsize - (96 << 20))
+        lost.process.kill()
+        until(lambda: self.try_cli(others[0], "status").stdout.count("to leave disk space for writers") == 3, "each node says so")
+        client.ask("PUT kept 24")
+        self.assertEqual(others[0].metrics()["partitions_short_of_copies"], 1)
+        for path in ballast:
+            path.unlink()
+        until(lambda: others[0].metrics()["partitions_short_of_copies"] == 0, "the replicas are made")
+        self.assertNotIn("to leave disk space", self.try_cli(others[0], "status").stdout)
+        self.assertEqual(client.values("kept"), list(range(25)))
 
     def test_one_node(self):
         value = bytes(60_000)

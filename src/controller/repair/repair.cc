@@ -57,6 +57,7 @@ void Repair::stop_copying(storage::SegmentKey key) {
   for (auto* noted : {&not_before_, &missing_since_}) noted->erase(key);
   checked_.erase(key);
   damaged_.erase(key);
+  space_.release(key);
   note_source(key, false);
 }
 
@@ -67,6 +68,7 @@ void Repair::tick() {
   if (!view->is_up(options_.self)) return;
   if (departed_.observe(*view, shard_.loop.now())) walk_.wake();
   if (shard_.loop.now() >= next_forgetting_) forget_removed(*view);
+  space_.refresh();
   walk_.step(
       *view, limits::kRepairSegmentsPerTick,
       [&](const metadata::PartitionPtr& partition, const metadata::SegmentInfo& segment) {
@@ -91,7 +93,7 @@ io::Flow<> Repair::rebalance(metadata::ViewPtr view) {
 }
 
 void Repair::move_replica_here(const metadata::View& view, const HeldBytes& held) {
-  const std::uint64_t free = options_.free_bytes ? options_.free_bytes() : UINT64_MAX;
+  const std::uint64_t free = space_.left().available.bytes;
   // Starts at a random stripe, so that a segment which cannot be copied does not keep all others from moving.
   const std::size_t first = shard_.loop.random() % metadata::View::kStripes;
   for (std::size_t i = 0; i < metadata::View::kStripes; ++i) {
@@ -105,6 +107,7 @@ void Repair::move_replica_here(const metadata::View& view, const HeldBytes& held
       });
       if (found == local.end()) continue;
       const metadata::SegmentInfo& segment = *found;
+      if (!reserve_space(*partition, segment)) return space_.stop_waiting({partition->id, segment.id});
       next_rebalance_ = shard_.loop.now() + kRebalancePause +
                         std::chrono::milliseconds(segment.bytes * 1'000 / limits::kBalanceBytesPerSecond);
       return copy(view, *partition, segment, segment.replicas);
@@ -121,6 +124,7 @@ bool Repair::visit(const metadata::View& view, const metadata::PartitionPtr& par
   if (plan.missing == 0) {
     missing_since_.erase(key);
     not_before_.erase(key);
+    space_.stop_waiting(key);
     note_source(key, false);
     return false;
   }
@@ -140,8 +144,18 @@ bool Repair::visit(const metadata::View& view, const metadata::PartitionPtr& par
     if (plan.sources.empty()) checked_.erase(key);
     return true;
   }
-  copy(view, *partition, segment, std::move(plan.sources));
+  const bool fetches = !plan.sources.empty() || from_bucket;
+  if (!fetches || reserve_space(*partition, segment)) copy(view, *partition, segment, std::move(plan.sources));
   return true;
+}
+
+bool Repair::reserve_space(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment) {
+  if (&segment == partition.cleaning->staged()) return true;  // compaction frees more than it takes
+  const storage::SegmentKey key{partition.id, segment.id};
+  const storage::Segment* const own = shard_.store.find(key);
+  const bool moves = segment.replicas.size() >= partition.topic->replicas_wanted;
+  return space_.reserve(key, segment.bytes - std::min(segment.bytes, own != nullptr ? own->bytes() : 0),
+                        moves ? RepairSpace::Purpose::kMove : RepairSpace::Purpose::kRestore);
 }
 
 bool Repair::replace_from_bucket(storage::SegmentKey key) {
@@ -176,13 +190,16 @@ bool Repair::is_next(const RepairPlan& plan, storage::SegmentKey key) {
   return shard_.loop.now() >= since + turns * limits::kRepairTurn;
 }
 
-/// Segments that were trimmed or deleted are no longer visited, so their entries must be removed here.
+/// Segments that were trimmed, deleted or evicted are no longer visited, so their entries must be removed here.
 void Repair::forget_removed(const metadata::View& view) {
   next_forgetting_ = shard_.loop.now() + kForgetInterval;
-  const auto gone = [&view](const auto& noted) {
-    const metadata::PartitionPtr partition = view.find_partition(noted.first.partition);
-    return !partition || partition->find(noted.first.segment) == nullptr;
+  const auto is_removed = [&view](storage::SegmentKey key) {
+    const metadata::PartitionPtr partition = view.find_partition(key.partition);
+    const metadata::SegmentInfo* const segment = partition ? partition->find(key.segment) : nullptr;
+    return segment == nullptr || segment->evicted;
   };
+  const auto gone = [&](const auto& noted) { return is_removed(noted.first); };
+  space_.stop_waiting_if(is_removed);
   std::erase_if(not_before_, gone);
   counters_.without_source -=
       std::erase_if(without_source_, [this](storage::SegmentKey key) { return !not_before_.contains(key); });
@@ -265,6 +282,7 @@ void Repair::note_source(storage::SegmentKey key, bool all_damaged) {
 
 void Repair::end_copy(storage::SegmentKey key, const Status& status) {
   note_source(key, !status && status.error().code == ErrorCode::kCorrupt);
+  space_.release(key);
   running_.erase(key);
   unsure_.erase(key);
   if (!status) {

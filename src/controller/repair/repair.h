@@ -3,7 +3,7 @@
 // No node orders a copy. Every node goes through the metadata, and the same pure function (repair_plan.h) gives each
 // the same ordered list of candidates for a segment with too few holders. The first candidate copies the segment from a
 // holder, checks it, and proposes AddHolder. So a lost message or Raft leader delays no repair, and each node limits
-// its own work to a few copies at a time.
+// its own work to a few copies at a time. It leaves space for writers (repair_space.h).
 //
 // A node that holds less than its share (held_bytes.h) also copies replicas that are not missing, one at a time and
 // slowly.
@@ -25,6 +25,7 @@
 #include "controller/repair/held_bytes.h"
 #include "controller/repair/repair_counters.h"
 #include "controller/repair/repair_plan.h"
+#include "controller/repair/repair_space.h"
 #include "controller/repair/segment_walk.h"
 #include "io/callback_guard.h"
 #include "io/flow.h"
@@ -35,9 +36,9 @@ namespace walrus::controller {
 
 struct RepairOptions {
   NodeId self;
-  io::Duration grace{};              ///< after a node was down for this long, its replicas are made on other nodes
-  std::size_t max_waiting = 10'000;  ///< segments for which this node waits as a later candidate
-  std::function<std::uint64_t()> free_bytes;  ///< of this node's disk; empty: unlimited
+  io::Duration grace{};                  ///< after a node was down for this long, its replicas are made on other nodes
+  std::size_t max_waiting = 10'000;      ///< segments for which this node waits as a later candidate
+  std::function<DiskSpaceLeft()> space;  ///< of this node's disk; empty: unlimited
 };
 
 class Repair {
@@ -77,6 +78,7 @@ class Repair {
   bool visit(const metadata::View& view, const metadata::PartitionPtr& partition, const metadata::SegmentInfo& segment);
   bool comes_from_bucket(const metadata::View& view, const metadata::SegmentInfo& segment) const;
   bool is_next(const RepairPlan& plan, storage::SegmentKey key);
+  bool reserve_space(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment);
   io::Flow<> rebalance(metadata::ViewPtr view);
   void move_replica_here(const metadata::View& view, const HeldBytes& held);
   void forget_removed(const metadata::View& view);
@@ -91,6 +93,7 @@ class Repair {
   Shard shard_;
   const RepairOptions options_;
   RepairCounters& counters_;
+  RepairSpace space_{options_.space, counters_};
   DepartedNodes departed_;
   SegmentWalk walk_;
   std::map<storage::SegmentKey, std::shared_ptr<replication::SegmentCopier>> running_;

@@ -16,6 +16,9 @@ struct RepairCounters {
   std::atomic<std::uint64_t> healed{0};        ///< damaged replicas and indexes that were made anew here
   /// The segments that this node cannot copy just now, because all their replicas are damaged.
   std::atomic<std::uint64_t> without_source{0};
+  /// The segments that it does not copy, because writers need the space.
+  std::atomic<std::uint64_t> without_space{0};
+  std::atomic<std::uint64_t> reserved_bytes{0};  ///< for the copies in flight
 };
 
 }  // namespace walrus::controller

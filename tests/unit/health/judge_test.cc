@@ -55,6 +55,7 @@ TEST(Judge, FindsWhatIsWrongWithANode) {
       {R"({"scrub": {"interval_seconds": 600}, "uptime_ms": 1300000})", "scrub_late"},
       {R"({"scrub": {"interval_seconds": 600, "finished_ms": 1}})", "scrub_late"},
       {R"({"scrub": {"interval_seconds": 0, "finished_ms": 1}})", ""},
+      {R"({"repair": {"without_space": 1}})", "repair_paused"},
       {R"({"cleaner_paused": true})", "compaction_paused"},
       {R"({"problems": [{"kind": "disk_full", "text": "it is full", "advice": "Trim."}]})", "disk_full"},
       {R"({"problems": [{"kind": "of_next_year", "cause": "it is odd", "advice": "Look."}]})", "unknown"},
