@@ -190,14 +190,13 @@ TEST(SimulatedBucket, NoWriteWaitsForABucketThatIsDownOrSlow) {
 }
 
 TEST(SimulatedBucket, ABlockLargerThanTheCacheNeitherWaitsForOtherReadersNorDelaysThem) {
-  BucketSite old(7, 1);
+  BucketSite site(7, 1);
   std::vector<std::string> topics = {"before", "large", "after"};
   for (const std::string& topic : topics) {
-    old.order("REGISTER " + topic);
-    old.fill(topic, 1, topic == "large" ? 2 * kSimCacheBytes : 100);
+    site.order("REGISTER " + topic + " segment_entries=1 local.retention.ms=0");
+    site.fill(topic, 1, topic == "large" ? 2 * kSimCacheBytes : 100);
+    site.await_eviction(topic);
   }
-  old.await_checkpoint();
-  BucketSite site(old, old.kept_checkpoints().back());
   site.bucket.latency = 50ms;
   const auto alive = std::make_shared<int>();
   std::size_t batches = 0;
