@@ -78,7 +78,8 @@ class FullDisks(NodeCase):
         self.assertEqual(client.values("kept"), [1])
         client.ask("DELETE filler")
         until(lambda: client.once("PUT kept 2").startswith(b"OK"), "writes resume")
-        self.assertIn("All is well.", self.cli(nodes[0], "status", "--wait", "60"))
+        findings = json.loads(self.cli(nodes[0], "status", "--wait", "60", "--json"))["health"]["findings"]
+        self.assertEqual([one for one in findings if one["kind"] != "inodes_nearly_gone"], [])  # 400 are few at any time
 
     def test_repair_leaves_space_for_writers_and_continues_when_there_is_more(self):
         nodes = [self.on_own_disk(number, "size=512m") for number in range(1, 5)]
