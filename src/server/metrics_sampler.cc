@@ -23,6 +23,17 @@ std::vector<stats::NodeMetrics::Disk> disks_of(const node::Node& node) {
   return disks;
 }
 
+stats::NodeMetrics::Repair repair_figures(const controller::RepairCounters& repair) {
+  return {.copies_made = repair.copies_made,
+          .copies_failed = repair.copies_failed,
+          .copied_bytes = repair.copied_bytes,
+          .scrubbed_segments = repair.scrubbed_segments,
+          .scrubbed_bytes = repair.scrubbed_bytes,
+          .damage_found = repair.damage_found,
+          .healed = repair.healed,
+          .without_space = repair.without_space};
+}
+
 }  // namespace
 
 void MetricsSampler::sample(std::move_only_function<void(stats::NodeMetrics)> done) {
@@ -52,7 +63,6 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
   const io::DiskSpace space = context_.node.volume().space();
   const std::optional<io::DiskSpace> wal_space = context_.node.volume().wal_space();
   const metadata::NodeInfo* self = view->find_node(context_.config.node_id);
-  const controller::RepairCounters& repair = context_.node.repair_counters();
   const cleaner::SharedState& cleaners = context_.node.cleaners();
   std::optional<stats::BackupFigures> backup =
       stats::backup_figures(*view, health, loop_.wall_ms(), context_.config.backup_interval);
@@ -94,14 +104,7 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
       .shards = context_.config.shards,
       .io_uring = disk_.uses_io_uring(),
       .lost_segments = view->lost_segments(),
-      .repair = {.copies_made = repair.copies_made,
-                 .copies_failed = repair.copies_failed,
-                 .copied_bytes = repair.copied_bytes,
-                 .scrubbed_segments = repair.scrubbed_segments,
-                 .scrubbed_bytes = repair.scrubbed_bytes,
-                 .damage_found = repair.damage_found,
-                 .healed = repair.healed,
-                 .without_space = repair.without_space},
+      .repair = repair_figures(context_.node.repair_counters()),
       .cleaner = {.paused = cleaners.paused,
                   .passes = cleaners.passes,
                   .failed_passes = cleaners.failed_passes,

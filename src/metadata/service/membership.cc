@@ -159,8 +159,8 @@ std::optional<std::size_t> max_replicas_while_growing(const std::map<NodeId, Nod
       ++waiting;
     }
   }
-  if (waiting == 0 || voters >= (needs_one_voter_per_rack(nodes) ? kThreeRacks : limits::kMaxVoters))
-    return std::nullopt;
+  const std::size_t wanted = needs_one_voter_per_rack(nodes) ? kThreeRacks : limits::kMaxVoters;
+  if (waiting == 0 || voters >= wanted) return std::nullopt;
   return voters;
 }
 
