@@ -23,6 +23,14 @@ std::string name_of_ca(const security::Certificate& ca) {
 CertificateExpiries find_expiries(const CertificateFiles& files) {
   security::Certificates needed = security::verified_chain(files.chain, files.node_anchors);
   CertificateExpiries expiries{.of_chain = expiry_of(std::ranges::min(needed, {}, expiry_of))};
+  // Clients usually trust the root, and so need the CAs above the one that nodes trust.
+  for (std::size_t i = 0; i < files.node_cas.size(); ++i) {
+    security::Certificates above = files.node_cas;
+    above.insert(above.begin(), needed.back());
+    const security::Certificate issuer = security::verified_chain(above, {}).back();
+    if (issuer == needed.back()) break;
+    needed.push_back(issuer);
+  }
   // The node does not know which CAs its clients use, but no client can log in after the last one has expired.
   if (!files.client_anchors.empty()) needed.push_back(std::ranges::max(files.client_anchors, {}, expiry_of));
   const auto add = [&](const char* flag, const security::Certificates& file) {
