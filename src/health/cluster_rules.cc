@@ -42,9 +42,12 @@ void check_members(const std::vector<Member>& members, Findings& findings) {
 void check_partitions(const ClusterFacts& cluster, Findings& findings) {
   add_reported(cluster.problems, "", findings);
   if (cluster.under_replicated > 0) {
-    findings.push_back({kind("under_replicated"),
-                        fmt::format("partitions with fewer copies than they want: {}", cluster.under_replicated),
-                        "The cluster restores the replicas by itself, once enough nodes are up."});
+    findings.push_back(
+        {kind("under_replicated"),
+         fmt::format("partitions with fewer copies than they want: {}", cluster.under_replicated),
+         std::ranges::any_of(cluster.members, &Member::draining)
+             ? "A draining node gets no replicas. If too few others are left, add a node, or cancel the drain."
+             : "The cluster restores the replicas by itself, once enough nodes are up."});
   }
   if (cluster.lost_segments > 0) {
     findings.push_back({kind("segments_lost"),
@@ -71,6 +74,7 @@ void check_tolerance(const ClusterFacts& cluster, Findings& findings) {
       {kind("no_failure_tolerated"),
        counted(cluster.tolerance->partitions_at_risk, "partition") + " can stop at the next failure of a node",
        "A partition needs three working replicas to survive a failure. `walrus-cli topic list` shows them."});
+  findings.back().kind.subject = "topics";
 }
 
 /// Why the failure of some rack is not tolerated; empty if it is, or if no node has a rack.
@@ -116,14 +120,15 @@ void check_metadata(const NodeFacts& node, Findings& findings) {
 void check_backup(const ClusterFacts::Backup& backup, Findings& findings) {
   constexpr const char* kSeeBucket = "`walrus-cli bucket list` shows what the bucket has.";
   // A rolling restart that adds or removes the bucket must be able to go on, unless readers need the bucket.
+  const bool is_changing = backup.buckets_differ && backup.remote_bytes == 0;
   if (!backup.error.empty()) {
-    findings.push_back(
-        {backup.buckets_differ && backup.remote_bytes == 0 ? kind("buckets_differ") : kind("backup_failing"),
-         "the backup is held up: " + backup.error,
-         backup.buckets_differ ? "Restart the remaining nodes with the same setting."
-                               : "Writes go on, and it continues by itself once the cause is gone."});
+    findings.push_back({is_changing ? kind("buckets_differ") : kind("backup_failing"),
+                        "the backup is held up: " + backup.error,
+                        backup.buckets_differ ? "Restart the remaining nodes with the same setting."
+                                              : "Writes go on, and it continues by itself once the cause is gone."});
   }
-  for (const std::string& problem : backup.problems) findings.push_back({kind("backup_failing"), problem, kSeeBucket});
+  const Kind of_problems = is_changing && !backup.has_checkpoint ? kind("buckets_differ") : kind("backup_failing");
+  for (const std::string& problem : backup.problems) findings.push_back({of_problems, problem, kSeeBucket});
   for (const std::string& notice : backup.notices) findings.push_back({kind("backup_notice"), notice, kSeeBucket});
 }
 

@@ -97,6 +97,7 @@ ClusterFacts read_cluster(Field metrics) {
                        .oldest_transaction_ms = metrics["oldest_transaction_age_ms"].time(),
                        .backup = {.error = backup["error"].text(),
                                   .buckets_differ = backup["buckets_differ"].flag(),
+                                  .has_checkpoint = backup["recovery_point_ms"].exists(),
                                   .remote_bytes = backup["remote_bytes"].count(),
                                   .problems = backup["problems"].texts(),
                                   .notices = backup["notices"].texts()},

@@ -49,6 +49,7 @@ struct ClusterFacts {
   struct Backup {
     std::string error = {};
     bool buckets_differ = false;  ///< that is the only error
+    bool has_checkpoint = false;
     std::uint64_t remote_bytes = 0;
     std::vector<std::string> problems = {};
     std::vector<std::string> notices = {};

@@ -25,13 +25,13 @@ void check_failure(const Survey::Failure& failure, const NodeFacts* newest, Find
   if (newest != nullptr && std::ranges::any_of(newest->cluster.members, is_it_and_down)) return;
   const std::string who = failure.address.empty() ? fmt::format("node {}", failure.node) : failure.address;
   if (failure.refused) {
-    findings.push_back({kind("refused"), fmt::format("{} refuses the request: {}", who, failure.cause),
-                        "The node runs, but its health is unknown. Check the TLS settings and the login: the user "
-                        "needs the ACL `describe cluster`."});
+    findings.push_back({kind("refused"), fmt::format("the request to {} is refused: {}", who, failure.cause),
+                        "The node runs, but its health is unknown. If a certificate is the cause, renew it or check "
+                        "--tls-ca. Otherwise log in as a user with the ACL `describe cluster`."});
   } else {
     findings.push_back({kind("no_answer"),
                         who + " does not answer" + (failure.cause.empty() ? "" : ": " + failure.cause),
-                        "Check that it runs and can be reached."});
+                        "Check that it runs, can be reached, and has joined its cluster."});
   }
 }
 
@@ -43,6 +43,14 @@ void check_clock(const Survey::Answer& answer, const std::string& caller, Findin
        fmt::format("the clock of node {} is {:.1f} s {} that of {}", answer.facts.id,
                    static_cast<double>(off_ms) / 1'000, answer.clock_ahead_ms > 0 ? "ahead of" : "behind", caller),
        "Synchronize the clocks: records get their timestamps from them."});
+}
+
+/// A node that the cluster still takes for up has not answered, so the cluster may count on a dead one.
+bool misses_a_failure(const Survey& survey, const ClusterFacts& cluster) {
+  return !survey.failures.empty() && std::ranges::any_of(cluster.members, [&](const ClusterFacts::Member& member) {
+    return member.up &&
+           std::ranges::none_of(survey.answers, [&](const auto& one) { return one.facts.id == member.id; });
+  });
 }
 
 std::size_t count_warnings(const Findings& findings) {
@@ -82,7 +90,9 @@ Verdict judge(const Survey& survey) {
   if (versions.size() > 1) {
     findings.push_back({kind("versions_differ"), "The nodes run different versions.", "Finish the upgrade."});
   }
-  Verdict verdict{.tolerance = newest != nullptr ? newest->cluster.tolerance : std::nullopt};
+  Verdict verdict{.tolerance = newest != nullptr && !misses_a_failure(survey, newest->cluster)
+                                   ? newest->cluster.tolerance
+                                   : std::nullopt};
   for (const Severity severity : {Severity::kCritical, Severity::kError, Severity::kWarning}) {
     std::ranges::copy_if(findings, std::back_inserter(verdict.findings),
                          [severity](const Finding& one) { return one.kind.severity == severity; });

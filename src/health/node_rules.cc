@@ -104,7 +104,8 @@ void check_background_work(const NodeFacts& node, Findings& findings) {
 void check_node(const NodeFacts& node, Findings& findings) {
   if (!node.has_leader) {
     findings.push_back({kind("no_raft_leader"), fmt::format("node {} knows no Raft leader", node.id),
-                        "Start nodes until a majority of the voters is up, and check that they reach each other."});
+                        "Start nodes until a majority of the voters is up, and check that they reach each other. A new "
+                        "cluster waits for all nodes in --join."});
   }
   add_reported(node.problems, fmt::format("node {}: ", node.id), findings);
   check_disk(node, findings);

@@ -74,6 +74,7 @@ class Health(NodeCase):
                         r"'gone' in --tls-client-ca of node 1 has expired"):
             self.assertRegex(status, f"\nWarning: the CA certificate {warning}")
         self.assertIn("the CA certificate 'issuing' in --tls-ca expires on", self.log(node))
+        self.assertEqual([one["name"] for one in node.metrics()["certificates"] if not one["needed"]], ["gone"])
         end, = (one["expires_seconds"] for one in node.metrics()["certificates"] if one["name"] == "issuing")
         self.assertIn(f"\nwalrus_certificate_expires_timestamp_seconds {end}\n", get(node, "/metrics"))
 
@@ -96,15 +97,17 @@ class Health(NodeCase):
         admin = ["--user", "admin", "--password-file", self.folder / "password"]
         self.cli(node, "acl", "remove", "ANONYMOUS", login=admin)
         until(lambda: "do not log in" not in self.cli(node, "status", login=admin), "the warning ends")
-        until(lambda: "refuses the request" in self.try_cli(node, "status").stdout, "a stranger is refused")
+        until(lambda: "is refused: " in self.try_cli(node, "status").stdout, "a stranger is refused")
         self.assertEqual(self.try_cli(node, "status").returncode, 1)
 
-    def test_a_rolling_restart_can_remove_the_bucket(self):
+    def test_a_rolling_restart_can_add_and_remove_the_bucket(self):
         (bucket := self.folder / "bucket").mkdir()
-        nodes = self.start_cluster(3, "--shards", "1", "--bucket", bucket, "--backup-interval-s", "1")
-        self.cli(nodes[0], "status", "--wait", "60")
-        nodes[2].process.terminate()
-        nodes[2].process.wait()
-        self.launch(nodes[2], "--shards", "1", first=nodes[0])
-        self.await_finding(nodes[0], "buckets_differ", "node 3 has none")
-        self.cli(nodes[0], "status", "--wait", "60")
+        nodes = self.start_cluster(3, "--shards", "1")
+        self.cli(nodes[0], "topic", "create", "orders")
+        for flags in ["--bucket", bucket, "--backup-interval-s", "1"], []:
+            for node in nodes:
+                node.process.terminate()
+                node.process.wait()
+                self.launch(node, "--shards", "1", *flags, first=nodes[0])
+                differ = node is not nodes[-1]
+                until(lambda: ("the same --bucket" in self.cli(node, "status", "--wait", "60")) == differ, "the cluster knows the setting")

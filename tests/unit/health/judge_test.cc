@@ -83,6 +83,8 @@ TEST(Judge, FindsWhatIsWrongWithTheCluster) {
       {R"({"backup": {"error": "x", "notices": ["y"]}})", "backup_failing backup_notice"},
       {R"({"backup": {"error": "x", "buckets_differ": true}})", "buckets_differ"},
       {R"({"backup": {"error": "x", "buckets_differ": true, "remote_bytes": 1}})", "backup_failing"},
+      {R"({"backup": {"problems": ["x"], "buckets_differ": true}})", "buckets_differ"},
+      {R"({"backup": {"problems": ["x"], "buckets_differ": true, "recovery_point_ms": 1}})", "backup_failing"},
       {R"({"mirrors": [{"problem": ""}, {"problem": "It is paused."}]})", "mirror_failing"},
   });
 }
@@ -99,6 +101,13 @@ TEST(Judge, BelievesTheNewestMetadataAndThenANodeWithALeader) {
   const Survey::Answer behind = answer_with(R"({"metadata_version": 6, "lost_segments": 1})");
   const Survey::Answer cut_off = answer_with(R"({"leader_id": null, "partitions_unavailable": 5})");
   EXPECT_EQ(kinds_in({.answers = {behind, cut_off, answer_with("{}")}}), "no_raft_leader");
+}
+
+TEST(Judge, ToleranceIsUnknownUntilTheClusterHasNoticedASilentNode) {
+  Survey survey{.answers = {answer_with("{}"), answer_with(R"({"node_id": 2})")}, .failures = {{.address = "host:3"}}};
+  EXPECT_FALSE(judge(survey).tolerance);
+  survey.answers.front().facts.cluster.members.back().up = false;
+  EXPECT_TRUE(judge(survey).tolerance);
 }
 
 TEST(Judge, OnlyWarningsLeaveAClusterWell) {
