@@ -119,11 +119,12 @@ void add_problem_series(Exposition& out, const NodeMetrics& metrics, const Viewe
 void add_health_series(Exposition& out, const NodeMetrics& metrics) {
   const health::Verdict verdict = judge_alone(metrics);
   out.family("findings", "gauge", "what this node finds wrong with itself and with the cluster");
-  for (const health::Kind& kind : health::kKinds) {
-    out.sample(
-        label("kind", kind.name) + "," + label("severity", health::kSeverityNames[std::to_underlying(kind.severity)]),
-        std::ranges::count_if(verdict.findings, [&](const auto& one) { return one.kind.name == kind.name; }));
+  std::map<std::string, std::uint64_t> counts;
+  for (const health::Finding& finding : verdict.findings) {
+    const std::string_view severity = health::kSeverityNames[std::to_underlying(finding.kind.severity)];
+    ++counts[label("kind", finding.kind.name) + "," + label("severity", severity)];
   }
+  for (const auto& [labels, count] : counts) out.sample(labels, count);
   out.gauge("node_failures_tolerated", "nodes that may fail before Raft or a partition stops",
             verdict.tolerance ? verdict.tolerance->nodes : 0);
 }

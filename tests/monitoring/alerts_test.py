@@ -166,8 +166,6 @@ class WithPrometheus(NodeCase):
         self.assertEqual({rule["health"] for group in self.api("rules")["groups"] for rule in group["rules"]}, {"ok"})
         named = set(re.findall(r"walrus_\w+", (SHIPPED / "alerts.yml").read_text()))
         self.assertEqual(named - set(self.api("label/__name__/values")), set())
-        kinds = "|".join(re.findall(r'walrus_findings{kind=~?"([\w|]+)"', (SHIPPED / "alerts.yml").read_text())).split("|")
-        self.assertEqual(set(kinds) - set(self.api("label/kind/values")), set())
 
     def check_board(self, node):
         def expanded(expression):

@@ -1,6 +1,7 @@
 """Every shipped alert, with its real waits, on series that promtool makes up."""
 
 import pathlib
+import re
 import subprocess
 import tempfile
 import unittest
@@ -120,3 +121,12 @@ class Rules(unittest.TestCase):
         self.assertEqual(shipped, {f"Walrus{name}" for alerts, _, _ in CASES for name in alerts.split()})
         manual = (SHIPPED.parents[1] / "docs/operating/monitoring.md").read_text(encoding="utf-8")
         self.assertEqual({name for name in shipped if f"`{name}`" not in manual}, set())
+
+    def test_the_rules_and_the_manual_name_the_findings_that_there_are(self):
+        def find(pattern, path):
+            return re.findall(pattern, (SHIPPED.parents[1] / path).read_text(encoding="utf-8"))
+
+        kinds = {kind: severity.lower() for kind, severity in find(r'{"(\w+)", Severity::k(\w+)', "src/health/finding.h")}
+        self.assertEqual(dict(find(r"\| `(\w+)` \| (critical|error|warning) \|", "docs/operating/health.md")), kinds)
+        in_rules = "|".join(find(r'walrus_findings{kind=~?"([\w|]+)"', SHIPPED / "alerts.yml")).split("|")
+        self.assertLessEqual(set(in_rules), set(kinds))

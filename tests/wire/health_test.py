@@ -1,7 +1,6 @@
 """status, top, the HTTP API and the gauges give one verdict (docs/operating/health.md)."""
 
 import json
-import pathlib
 import re
 import urllib.request
 
@@ -30,11 +29,6 @@ class Health(NodeCase):
 
     def await_tolerance(self, node, text):
         until(lambda: f"\nFailures tolerated: {text}\n" in self.try_cli(node, "status").stdout, f"{text} is tolerated")
-
-    def test_the_manual_has_each_kind_with_its_severity(self):
-        page = (pathlib.Path(__file__).parents[2] / "docs/operating/health.md").read_text(encoding="utf-8")
-        documented = re.findall(r"^\| `(\w+)` \| (critical|error|warning) \|", page, re.MULTILINE)
-        self.assertCountEqual(documented, [(kind, severity) for kind, severity, _ in GAUGE.findall(get(self.start(), "/metrics"))])
 
     def test_tolerance_follows_voters_and_replicas(self):
         first, second = self.start_cluster(2, "--shards", "1")
