@@ -14,6 +14,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "server/shard_wal.h"
+#include "server/wal_check.h"
 #include "server/wal_root.h"
 #include "storage/layout.h"
 
@@ -97,6 +98,14 @@ class Placement {
   Placement(io::Disk& disk, const Config& config, const Identity& own) : disk_(disk), config_(config), own_(own) {}
 
   Result<Lock> run() {
+    WALRUS_ASSIGN(Lock lock, place_all());
+    for (std::uint64_t shard = 0; shard < config_.shards; ++shard) check_.mark(shard);
+    WALRUS_TRY(check_.end_acceptance());
+    return lock;
+  }
+
+ private:
+  Result<Lock> place_all() {
     if (is_apart_ && disk_.exists(layout::identity(root_.path())).value_or(false)) {
       return fail(ErrorCode::kIdentityRefused,
                   root_.path() + " is a node's data directory, and cannot be used for --wal-dir");
@@ -104,6 +113,7 @@ class Placement {
     WALRUS_ASSIGN(shards_, shards_in(disk_, node_));
     for (const std::uint64_t shard : shards_) WALRUS_TRY(check_source(shard));
     if (!is_apart_) {
+      WALRUS_TRY(check_contents());
       for (const std::uint64_t shard : shards_) {
         ShardWal wal(disk_, node_, shard);
         if (is_managed_link(wal)) WALRUS_TRY(wal.move_back());
@@ -112,6 +122,7 @@ class Placement {
       return nullptr;
     }
     WALRUS_ASSIGN(Lock lock, open_root());
+    WALRUS_TRY(check_contents());
     for (std::uint64_t shard = 0; shard < config_.shards; ++shard) shards_.insert(shard);
     for (const std::uint64_t shard : shards_) WALRUS_TRY(place(shard));
     const Status renewed = root_.renew_pairing(shards_);
@@ -124,7 +135,6 @@ class Placement {
     return lock;
   }
 
- private:
   std::string place_of(std::uint64_t shard) const { return layout::shard_directory(root_.path(), shard); }
   bool is_managed_link(const ShardWal& wal) const {
     return !wal.target().empty() && root_of(disk_, wal, config_).has_owner();
@@ -166,6 +176,18 @@ class Placement {
     auto lock = take_lock(disk_, source.path());
     if (!lock && lock.error().code == ErrorCode::kLocked) return fail(lock.error());
     source_locks_[source.path()] = lock ? *std::move(lock) : nullptr;  // a read-only volume has no writer
+    return {};
+  }
+
+  /// REQUIRES: the logs are locked.
+  Status check_contents() const {
+    for (const std::uint64_t shard : shards_) {
+      const ShardWal wal(disk_, node_, shard);
+      WALRUS_ASSIGN(const bool is_in_root, has_log_in_root(wal, shard));
+      const std::string elsewhere = is_in_root ? place_of(shard) : wal.target();
+      WALRUS_TRY(check_.check_owner(elsewhere.empty() ? wal.path() : elsewhere, shard));
+      if (!elsewhere.empty()) WALRUS_TRY(check_.check_end(elsewhere, shard));
+    }
     return {};
   }
 
@@ -217,6 +239,7 @@ class Placement {
   const std::string node_ = config_.node_directory();
   const bool is_apart_ = !config_.wal_dir.empty() && !is_same_directory(wal_root(config_), node_);
   WalRoot root_{disk_, is_apart_ ? wal_root(config_) : "", node_};
+  WalCheck check_{disk_, node_, own_.disk_id};
   std::set<std::uint64_t> shards_;
   bool is_linked_to_root_ = false;
   std::map<std::string, Lock> source_locks_;  // of the roots that logs are copied from
@@ -238,6 +261,7 @@ Status check_wal_links(io::Disk& disk, const Config& config) {
     WALRUS_ASSIGN(const std::string text, disk.read_file(layout::identity(node)));
     WALRUS_ASSIGN(const Identity own, parse_identity(text));
     WALRUS_TRY(check_link(disk, wal, shard, config, own));
+    WALRUS_TRY(WalCheck(disk, node, own.disk_id).check_end(wal.target(), shard));
   }
   return {};
 }

@@ -185,6 +185,52 @@ class WalDir(NodeCase):
         self.lose_volume()
         self.assert_tells_of_a_loss()
 
+    def crash_and_mount_an_outdated_volume(self):
+        """The snapshot is from after the start. Returns where the right volume is."""
+        self.launch(self.one, "--wal-dir", self.wal)
+        Client([self.one]).ask("REGISTER t")
+        self.freeze(self.one)
+        shutil.copytree(self.wal, self.folder / "snapshot")
+        self.one.process.send_signal(signal.SIGCONT)
+        for self.written in range(1, 4):
+            before = self.witnesses()
+            Client([self.one]).ask(f"PUT t {self.written - 1}")
+            until(lambda: self.witnesses() != before, "the witness is updated")
+        self.one.process.kill()
+        self.one.process.wait()
+        right = self.wal.rename(self.folder / "right")
+        (self.folder / "snapshot").rename(self.wal)
+        return right
+
+    def test_a_start_on_an_outdated_or_emptied_volume_can_be_undone(self):
+        right = self.crash_and_mount_an_outdated_volume()
+        for flags in ["--wal-dir", self.wal], ["--wal-dir", self.folder / "other"], []:
+            self.assertIn("lacks its last writes", self.refusal(*flags).stderr)
+        for path in self.wal.glob("node_1/shard_*/*"):
+            path.unlink()
+        self.assertIn("lacks its last writes", self.refusal("--wal-dir", self.wal).stderr)
+        shutil.rmtree(self.wal)
+        right.rename(self.wal)
+        self.run_and_crash("--wal-dir", self.wal)
+
+    def test_an_operator_can_accept_an_outdated_volume_once(self):
+        self.crash_and_mount_an_outdated_volume()
+        (acceptance := self.folder / "node_1/accept_wal_loss").touch()
+        self.assert_tells_of_a_loss()
+        self.assertFalse(acceptance.exists())
+
+    def test_the_log_of_another_shard_is_refused_without_the_flag_too(self):
+        def swap():
+            spare = self.links[0].rename(self.folder / "spare")
+            self.links[1].rename(self.links[0])
+            spare.rename(self.links[1])
+
+        self.run_and_crash()
+        swap()
+        self.assertIn("of another node or shard", self.refusal().stderr)
+        swap()
+        self.run_and_crash()
+
     def test_a_snapshot_of_the_logs_does_not_replace_newer_ones(self):
         self.launch(self.one, "--wal-dir", self.wal)
         Client([self.one]).ask("REGISTER t")
