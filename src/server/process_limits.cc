@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "base/limits.h"
+#include "base/log.h"
 
 namespace walrus::server {
 namespace {
@@ -74,6 +75,14 @@ SizedDefaults defaults_within(const ProcessLimits& granted) {
   return {.shards = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(shards, 1, limits::kMaxShards)),
           .metadata_bytes = share(3, limits::kMetadataBytes),
           .cleaner_map_bytes = share(8, limits::kKeyMapBytes)};
+}
+
+std::size_t max_clients(std::size_t wanted, std::size_t files) {
+  const std::size_t client_limit = files - files / 3;
+  if (wanted <= client_limit) return wanted;
+  log::info("{} client connections at a time instead of {}: the process may have {} files open", client_limit, wanted,
+            files);
+  return client_limit;
 }
 
 }  // namespace walrus::server

@@ -29,4 +29,8 @@ struct SizedDefaults {
 };
 SizedDefaults defaults_within(const ProcessLimits& granted);
 
+/// The limit on client connections. A third of the `files` that the process may have open is for storage, Raft and
+/// other nodes.
+std::size_t max_clients(std::size_t wanted, std::size_t files);
+
 }  // namespace walrus::server

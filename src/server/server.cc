@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "server/early_signal.h"
 #include "server/listen_host.h"
+#include "server/process_limits.h"
 #include "server/restore_node.h"
 #include "server/setting.h"
 #include "server/systemd.h"
@@ -236,7 +237,7 @@ void Server::reload_settings() {
   node_->pause_cleaning(now->cleaner_paused);
   node_->set_retention_times(now->retention_times);
   node_->volume().set_reserve(now->disk_reserve_bytes);
-  const std::size_t client_limit = max_clients(now->max_connections);
+  const std::size_t client_limit = max_clients(now->max_connections, disk_.max_open_files());
   listener_->set_max_connections(client_limit);
   for (const auto& port : kafka_ports_) port->set_max_connections(client_limit);
   for (const auto& shard : shards_) shard->set_client_limits(now->max_frame_bytes, now->client_bytes_per_second);

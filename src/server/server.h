@@ -67,7 +67,6 @@ class Server {
   Status open_shards();
   void open_ports();
   void open_admin_loop();
-  std::size_t max_clients(std::size_t wanted) const;
   access::AtStart access_at_start(const metadata::View* stored) const;
 
   void on_cluster_id(const Uuid& cluster_id);
@@ -104,6 +103,7 @@ class Server {
   std::unique_ptr<io::DirectoryLock> wal_lock_;  // null without --wal-dir
   Identity identity_;
   std::string peer_address_;
+  net::FormerAddresses former_addresses_;
   std::string client_address_;
   std::vector<KafkaListener> kafka_listeners_;
   std::unique_ptr<net::TcpAcceptor> peer_port_;

@@ -4,7 +4,9 @@
 
 #include "base/log.h"
 #include "node/node_table.h"
+#include "server/copy_guard.h"
 #include "server/node_options.h"
+#include "server/process_limits.h"
 #include "server/server.h"
 #include "server/status_only.h"
 #include "server/wal_directory.h"
@@ -94,7 +96,8 @@ Status Server::open_node() {
       net::PeerTransportOptions{.channel = io::Channel::kNode,
                                 .identity_check = check,
                                 .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); },
-                                .tls = security_->certificates().calls_nodes()});
+                                .tls = security_->certificates().calls_nodes(),
+                                .former = &former_addresses_});
   metadata::MetadataServiceOptions options{
       .peer_address = peer_address_,
       .client_address = client_address_,
@@ -116,6 +119,7 @@ Status Server::open_node() {
   node_->on_other_calls(
       [this](NodeId, io::Message message, io::Reply reply) { admin_->handle(std::move(message), std::move(reply)); });
   const metadata::View* const stored = node_->stored_view();
+  WALRUS_TRY(guard_original(disk_, config_, peer_address_, stored, former_addresses_));
   WALRUS_ASSIGN(status_only_, mark_status_only(disk_, config_.node_directory(), identity_, stored));
   const auto metrics = [this](std::move_only_function<void(stats::NodeMetrics)> done) {
     loop_.post([this, done = std::move(done)]() mutable { sampler_->sample(std::move(done)); });
@@ -123,6 +127,7 @@ Status Server::open_node() {
   thread_context_ = std::make_unique<ThreadContext>(ThreadContext{
       .config = config_,
       .self = self,
+      .former_addresses = former_addresses_,
       .node = *node_,
       .connections = connections_,
       .security = *security_,
@@ -158,16 +163,6 @@ Status Server::open_shards() {
   return {};
 }
 
-/// A third of the files that the process may have open is for storage, Raft and other nodes.
-std::size_t Server::max_clients(std::size_t wanted) const {
-  const std::size_t files = disk_.max_open_files();
-  const std::size_t client_limit = files - files / 3;
-  if (wanted <= client_limit) return wanted;
-  log::info("{} client connections at a time instead of {}: the process may have {} files open", client_limit, wanted,
-            files);
-  return client_limit;
-}
-
 void Server::open_ports() {
   std::vector<net::PeerTransport*> transports;
   std::vector<net::Listener::Shard> text;
@@ -187,7 +182,7 @@ void Server::open_ports() {
                                      node_->metadata().on_member_calls(member.peer_address, member.cluster_id);
                                    },
                                .tls = security_->certificates().called_by_nodes()});
-  const std::size_t client_limit = max_clients(config_.max_connections);
+  const std::size_t client_limit = max_clients(config_.max_connections, disk_.max_open_files());
   listener_ = std::make_unique<net::Listener>(std::move(client_port_), std::move(text), connections_, client_limit);
   for (std::size_t i = 0; i < kafka_listeners_.size(); ++i) {
     const KafkaListener& listener = kafka_listeners_[i];

@@ -32,7 +32,8 @@ Result<std::unique_ptr<ShardThread>> ShardThread::open(ThreadContext& context, s
       net::PeerTransportOptions{.channel = io::Channel::shard(number),
                                 .identity_check = check,
                                 .on_refused = context.on_refused,
-                                .tls = context.security.certificates().calls_nodes()});
+                                .tls = context.security.certificates().calls_nodes(),
+                                .former = &context.former_addresses});
   self->sources_ = std::make_unique<MirrorNetwork>(loop, context.config.node_id, context.config.mirror_credentials_dir);
   const node::Shard::Environment environment{
       .loop = loop,

@@ -35,6 +35,7 @@ struct ThreadContext {
 
   const Config& config;
   net::PeerIdentity self;
+  net::FormerAddresses& former_addresses;
   node::Node& node;
   io::ShardDirectory<net::SessionGroup> sessions = {};  ///< sized before the first shard is opened
   std::shared_ptr<net::ConnectionCount> connections;

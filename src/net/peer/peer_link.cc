@@ -99,7 +99,11 @@ void PeerLink::connect() {
     const auto self = weak.lock();
     if (self && self->state_ != State::kReady) self->give_up({ErrorCode::kUnavailable, "connecting takes too long"});
   });
-  const auto parts = split_address(address_);
+  auto parts = split_address(address_);
+  if (context_.former != nullptr && context_.former->is_banned(address_)) {
+    parts = fail(ErrorCode::kUnavailable,
+                 "not called, since this node may be a copy; if it is none, add that address to --join");
+  }
   if (!parts) {
     context_.loop.post([weak = weak_from_this(), attempt, error = parts.error()] {
       const auto self = weak.lock();

@@ -24,6 +24,7 @@
 
 #include "io/asio_loop.h"
 #include "io/transport.h"
+#include "net/peer/former_addresses.h"
 #include "net/peer/name_lookup.h"
 #include "net/peer/peer_connection.h"
 #include "net/peer/peer_identity.h"
@@ -52,6 +53,7 @@ struct PeerLinkContext {
   std::function<void(const PeerRefusal&)> on_refused;
   /// Null: without TLS. If the port also accepts plaintext, a node without TLS is reached in plaintext.
   const TlsPort* tls = nullptr;
+  FormerAddresses* former = nullptr;  ///< null: any address may be called
 };
 
 class PeerLink : public std::enable_shared_from_this<PeerLink> {

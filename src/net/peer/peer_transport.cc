@@ -50,7 +50,8 @@ PeerTransport::PeerTransport(io::AsioLoop& loop, PeerIdentity self, PeerTranspor
                .connect_timeout = options.connect_timeout,
                .identity_check = std::move(options.identity_check),
                .on_refused = std::move(options.on_refused),
-               .tls = options.tls} {}
+               .tls = options.tls,
+               .former = options.former} {}
 
 PeerTransport::~PeerTransport() { stop(); }
 
@@ -147,6 +148,8 @@ void PeerTransport::adopt(AcceptedSocket socket, PeerIntroduction introduction,
     closed();
     return;
   }
+  if (context_.former != nullptr && !introduction.guest())
+    context_.former->note_caller(introduction.identity.peer_address);
   auto inbound = std::make_shared<Inbound>();
   inbound->introduction = std::move(introduction);
   inbound->closed = std::move(closed);

@@ -35,7 +35,8 @@ struct PeerTransportOptions {
   IdentityCheck identity_check;
   /// Another node has refused this one, or we have reached the wrong node.
   std::function<void(const PeerRefusal&)> on_refused;
-  const TlsPort* tls = nullptr;  ///< as PeerLinkContext; outlives the transport
+  const TlsPort* tls = nullptr;       ///< as PeerLinkContext; outlives the transport
+  FormerAddresses* former = nullptr;  ///< the same
 };
 
 class PeerTransport final : public io::Transport {
