@@ -10,6 +10,7 @@
 #include "metadata/state/budget.h"
 #include "metadata/state/nodes/full_disks.h"
 #include "metadata/state/nodes/placement.h"
+#include "node/disk_report.h"
 #include "node/node_table.h"
 #include "node/quorum_query.h"
 #include "node/shard.h"
@@ -170,6 +171,7 @@ void Node::start() {
       {.space = [this] { return volume().available(); }, .lags = options_.leader.disk_lags, .fails = &disk_fails_},
       [this](NodeId to) { metadata_->step_down(to); });
   controller_->start();
+  disk_report_.start(report_disk_use(loop_, metadata_->client(), volume(), id()));
   scrub_->start(has_lost || recovery_.has_short_segment || repair_counters_.damage_found > 0);
 }
 
@@ -301,6 +303,7 @@ io::Duration Node::stop_timeout() const { return kStopTimeout + extra_stop_time(
 
 // Shards hand requests to each other, so all finish a step before the next begins.
 io::Flow<> Node::stop(StopSteps steps) {
+  disk_report_.cancel();
   scrub_->stop();
   under_replicated_->stop();
   co_await hand_partitions_over();

@@ -130,6 +130,7 @@ class Node {
   metadata::MetadataClient::Subscription reserve_;
   std::unique_ptr<controller::Controller> controller_;
   io::RunningFlow no_bucket_;
+  io::RunningFlow disk_report_;
   metadata::ViewPtr stored_view_;
   StoredSegments stored_segments_;  // until start()
   io::RunningFlow segment_check_;

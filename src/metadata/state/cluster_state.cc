@@ -94,6 +94,8 @@ Status ClusterState::apply(Version index, const Command& command) {
       return confirm_discard(draft_, command.confirm_discard());
     case Command::kSetDraining:
       return set_draining(draft_, command.set_draining());
+    case Command::kSetDiskUse:
+      return set_disk_use(draft_, command.set_disk_use());
     case Command::kSetTopicOptions:
       return set_topic_options(draft_, index, command.set_topic_options());
     case Command::kSetClusterDefaults:

@@ -27,6 +27,25 @@ void Draft::count_partition(const PartitionInfo* before, const PartitionInfo* af
   count(Table::kSegments, of_segments(before), of_segments(after));
   topic_count_ += topics(after) - topics(before);
   compacted_topics_ += compacted(after) - compacted(before);
+  count_open_segment(before, after);
+}
+
+void Draft::count_open_segment(const PartitionInfo* before, const PartitionInfo* after) {
+  const auto open_of = [](const PartitionInfo* one) {
+    return one != nullptr && !one->segments.empty() && !one->last().sealed() ? &one->last() : nullptr;
+  };
+  const SegmentInfo* const ended = open_of(before);
+  const SegmentInfo* const begun = open_of(after);
+  if (ended != nullptr && begun != nullptr && ended->leader == begun->leader && ended->replicas == begun->replicas)
+    return;
+  if (ended != nullptr) {
+    --for_writing(segments_led_)[ended->leader];
+    for (const NodeId replica : ended->replicas) --for_writing(open_replicas_)[replica];
+  }
+  if (begun != nullptr) {
+    ++for_writing(segments_led_)[begun->leader];
+    for (const NodeId replica : begun->replicas) ++for_writing(open_replicas_)[replica];
+  }
 }
 
 void Draft::put_partition(PartitionPtr partition) {

@@ -43,7 +43,7 @@ class Draft : public View {
   Ids& ids_for_writing(auto id) { return for_writing(ids_[stripe_of(id)]); }
   std::map<NodeId, NodeInfo>& nodes_for_writing() { return for_writing(nodes_); }
   std::map<PartitionId, DeletedPartition>& deleted_for_writing() { return for_writing(deleted_); }
-  SegmentsLed& segments_led_for_writing() { return for_writing(segments_led_); }
+  DiskUses& disk_uses_for_writing() { return for_writing(disk_uses_); }
   Backup& backup_for_writing() { return for_writing(backup_); }
   Mirrors& mirrors_for_writing() { return for_writing(mirrors_); }
   Transactions& transactions_for_writing() { return for_writing(transactions_); }
@@ -83,6 +83,7 @@ class Draft : public View {
  private:
   /// `before` or `after` may be null.
   void count_partition(const PartitionInfo* before, const PartitionInfo* after);
+  void count_open_segment(const PartitionInfo* before, const PartitionInfo* after);
 
   std::unordered_set<const void*> own_parts_;  // no view shares these, so they are written in place
 };

@@ -60,7 +60,7 @@ struct NodeInfo {
   std::uint64_t metadata_bytes = limits::kMetadataBytes;  ///< its setting of the budget (budget.h)
   NodeState state = NodeState::kUp;
   Degradation degradation = {};    ///< while it is up: why it leads nothing and gets no new segments
-  bool draining = false;           ///< gets no new segments; its replicas are copied to other nodes
+  bool draining = false;           ///< its replicas move to other nodes, as far as there are any
   Version incarnation = 0;         ///< Raft index of the command that added this disk
   std::vector<Uuid> former_disks;  ///< earlier disks of this node id; never accepted again
   std::uint32_t level = 1;         ///< the highest metadata level that its walrusd supports
@@ -143,6 +143,13 @@ struct ConfiguredGroup {
   Version changed = 0;  ///< Raft index at which the configs changed or their group was deleted; 0 before kBudgetLevel
 };
 
+/// A node's data volume, as last reported. What writers may not use counts as used.
+struct DiskUse {
+  std::uint64_t size_bytes = 0;
+  std::uint64_t used_bytes = 0;
+};
+using DiskUses = std::map<NodeId, DiskUse>;
+using OpenReplicas = std::map<NodeId, std::uint64_t>;  ///< of how many open segments each node is a replica
 /// How many open segments each node leads.
 using SegmentsLed = std::map<NodeId, std::uint64_t>;
 
@@ -229,6 +236,8 @@ class View {
   /// Ordered by id.
   std::vector<const PartitionInfo*> all_partitions() const;
   const SegmentsLed& segments_led() const { return *segments_led_; }
+  const OpenReplicas& open_replicas() const { return *open_replicas_; }
+  const DiskUses& disk_uses() const { return *disk_uses_; }
   /// The shortest interval for a periodic scan of all partitions, so that scans take a constant share of a loop's time.
   std::chrono::nanoseconds scan_interval() const { return std::chrono::microseconds(50 * partition_count()); }
   std::size_t topic_count() const { return topic_count_; }
@@ -268,6 +277,8 @@ class View {
   std::shared_ptr<const std::map<NodeId, NodeInfo>> nodes_;
   std::shared_ptr<const std::map<PartitionId, DeletedPartition>> deleted_;
   std::shared_ptr<const SegmentsLed> segments_led_ = std::make_shared<const SegmentsLed>();
+  std::shared_ptr<const OpenReplicas> open_replicas_ = std::make_shared<const OpenReplicas>();
+  std::shared_ptr<const DiskUses> disk_uses_ = std::make_shared<const DiskUses>();
   std::shared_ptr<const Backup> backup_;    // null until a node has a --bucket
   std::shared_ptr<const Mirrors> mirrors_;  // null before the first mirror
   std::shared_ptr<const Access> access_;

@@ -130,6 +130,7 @@ Status upsert_node(Draft& draft, Version index, const UpsertNode& command) {
     if (known != nullptr) {
       node.former_disks = known->former_disks;
       node.former_disks.push_back(known->disk_id);
+      draft.disk_uses_for_writing().erase(id);
       remove_from_holders(draft, id);
       forget_deletions_of(draft, id);
     }
@@ -199,6 +200,15 @@ Status set_draining(Draft& draft, const SetDraining& command) {
   return {};
 }
 
+Status set_disk_use(Draft& draft, const SetDiskUse& command) {
+  const NodeInfo* node = draft.find_node(NodeId(command.node_id()));
+  if (node == nullptr) return fail(ErrorCode::kNotFound, "no such node");
+  if (node->disk_id != uuid_from_bytes(command.disk_id())) return fail(ErrorCode::kConflict, "another disk by now");
+  if (command.size_bytes() == 0) return fail(ErrorCode::kInvalidArgument, "a disk without a size");
+  draft.disk_uses_for_writing()[node->id] = {command.size_bytes(), command.used_bytes()};
+  return {};
+}
+
 Status set_listener(Draft& draft, const SetListener& command) {
   const NodeInfo* node = draft.find_node(NodeId(command.node_id()));
   if (node == nullptr) return fail(ErrorCode::kNotFound, "no such node");
@@ -245,7 +255,14 @@ void set_members(Draft& draft, const raft::Members& members) {
 }
 
 void write_nodes(const Draft& draft, Snapshot& to) {
-  for (const auto& [id, node] : draft.nodes()) write_node(node, *to.add_nodes());
+  for (const auto& [id, node] : draft.nodes()) {
+    Snapshot::Node& written = *to.add_nodes();
+    write_node(node, written);
+    if (const auto use = draft.disk_uses().find(id); use != draft.disk_uses().end()) {
+      written.set_disk_size_bytes(use->second.size_bytes);
+      written.set_disk_used_bytes(use->second.used_bytes);
+    }
+  }
 }
 
 Status restore_nodes(Draft& draft, const Snapshot& from) {
@@ -270,6 +287,9 @@ Status restore_nodes(Draft& draft, const Snapshot& from) {
                   .incarnation = read.incarnation(),
                   .level = std::max(1U, read.level())};
     for (const std::string& disk : read.former_disks()) node.former_disks.push_back(uuid_from_bytes(disk));
+    if (read.disk_size_bytes() > 0) {
+      draft.disk_uses_for_writing()[node.id] = {read.disk_size_bytes(), read.disk_used_bytes()};
+    }
     if (!draft.nodes_for_writing().emplace(node.id, node).second) {
       return fail(ErrorCode::kCorrupt, fmt::format("snapshot: node {} is there twice", node.id));
     }

@@ -11,6 +11,7 @@ inline constexpr std::uint32_t kRejoinLevel = 10;
 Status upsert_node(Draft& draft, Version index, const UpsertNode& command);
 Status set_node_state(Draft& draft, const SetNodeState& command);
 Status set_draining(Draft& draft, const SetDraining& command);
+Status set_disk_use(Draft& draft, const SetDiskUse& command);
 Status set_listener(Draft& draft, const SetListener& command);
 Status raise_level(Draft& draft, const RaiseLevel& command);
 void set_members(Draft& draft, const raft::Members& members);

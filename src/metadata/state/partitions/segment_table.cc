@@ -136,8 +136,6 @@ Status seal_as_lost(Draft& draft, Version index, const PartitionInfo& before) {
   WALRUS_ASSIGN(auto partition, open_next(draft, index, before, {.end = end, .hash = 0, .bytes = 0, .latest_ms = 0}));
   ++draft.lost_segments_for_writing();
   move_groups_past_loss(draft, *partition, last.base, end);
-  --draft.segments_led_for_writing()[last.leader];
-  ++draft.segments_led_for_writing()[partition->last().leader];
   draft.put_partition(std::move(partition));
   return {};
 }
@@ -168,8 +166,6 @@ Status seal_and_open(Draft& draft, Version index, const SealAndOpen& command) {
   if (!partition) {
     WALRUS_ASSIGN(partition, seal_last(draft, index, *before, std::move(seal)));
   }
-  --draft.segments_led_for_writing()[last.leader];
-  ++draft.segments_led_for_writing()[partition->last().leader];
   advance_shared_cursor(draft, *partition, Offset(command.shared_cursor()));
   draft.put_partition(std::move(partition));
   return {};
@@ -226,8 +222,6 @@ Status complete_seal_and_open(Draft& draft, Version index, const CompleteSealAnd
                                            .holders = node_ids(command.holders()),
                                            .bytes = command.bytes(),
                                            .latest_ms = command.latest_ms()}));
-  --draft.segments_led_for_writing()[last.leader];
-  ++draft.segments_led_for_writing()[partition->last().leader];
   if (may_lose) rewind_groups_to(draft, *partition, end);
   if ((may_lose || command.unconfirmed()) && draft.level() >= kTruncationsLevel) record_truncation(*partition);
   if (last.lose_data) cut_aborts(draft, partition->id, end);
@@ -355,7 +349,6 @@ Result<SegmentList> restore_segments(Draft& draft, const Snapshot::Topic& from) 
     WALRUS_ASSIGN(segments.emplace_back(), read_segment(segment));
     if (segments.back().lost()) ++draft.lost_segments_for_writing();
   }
-  if (!segments.empty() && !segments.back().sealed()) ++draft.segments_led_for_writing()[segments.back().leader];
   return SegmentList(std::move(segments));
 }
 

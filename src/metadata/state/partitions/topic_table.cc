@@ -88,7 +88,6 @@ Status put_topic(Draft& draft, Version index, TopicInfo changed, std::uint32_t c
     WALRUS_ASSIGN(SegmentInfo first, first_segment(draft, index, topic->replicas_wanted, led));
     const auto position = static_cast<int>(number - before);
     if (!topic->mirror.empty()) first.base = first.end = Offset(mirrored.starts(position));
-    ++draft.segments_led_for_writing()[first.leader];
     draft.put_partition(std::make_shared<const PartitionInfo>(PartitionInfo{.id = make_partition_id(index, number),
                                                                             .name = partition_name(topic->name, number),
                                                                             .topic = topic,
@@ -109,7 +108,6 @@ void delete_partition(Draft& draft, const PartitionInfo& partition) {
   if (!may_have_files.empty()) {
     draft.deleted_for_writing()[partition.id] = {.name = partition.name, .nodes = std::move(may_have_files)};
   }
-  if (!partition.last().sealed()) --draft.segments_led_for_writing()[partition.last().leader];
   draft.lost_segments_for_writing() -=
       static_cast<std::uint64_t>(std::ranges::count_if(partition.segments.local(), &SegmentInfo::lost));
   forget_cursors(draft, partition);

@@ -47,8 +47,6 @@ void put_truncated(Draft& draft, const PartitionInfo& before, std::shared_ptr<Pa
     return static_cast<std::uint64_t>(std::ranges::count_if(partition.segments.local(), &SegmentInfo::lost));
   };
   draft.lost_segments_for_writing() -= count_lost(before) - count_lost(*after);
-  --draft.segments_led_for_writing()[before.last().leader];
-  ++draft.segments_led_for_writing()[after->last().leader];
   after->restored_end = std::min(after->restored_end, end);
   for (Truncation& earlier : after->truncations) earlier.end = std::min(earlier.end, end);
   record_truncation(*after);
