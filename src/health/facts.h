@@ -74,6 +74,7 @@ struct NodeFacts {
   NodeId id;
   std::string version = {};
   std::uint64_t known_level = 0;
+  bool has_joined = true;
   bool has_leader = true;
   std::int64_t clock_ms = 0;  ///< since 1970
   std::int64_t uptime_ms = 0;

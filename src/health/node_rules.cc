@@ -104,8 +104,10 @@ void check_background_work(const NodeFacts& node, Findings& findings) {
 void check_node(const NodeFacts& node, Findings& findings) {
   if (!node.has_leader) {
     findings.push_back({kind("no_raft_leader"), fmt::format("node {} knows no Raft leader", node.id),
-                        "Start nodes until a majority of the voters is up, and check that they reach each other. A new "
-                        "cluster waits for all nodes in --join."});
+                        node.has_joined
+                            ? "Start nodes until a majority of the voters is up, and check that they reach each other."
+                            : "It has a new data directory, and its log says why it has not joined a cluster. Check "
+                              "that its volume is mounted. A new cluster waits for all nodes in --join."});
   }
   add_reported(node.problems, fmt::format("node {}: ", node.id), findings);
   check_disk(node, findings);

@@ -14,6 +14,8 @@ namespace walrus::metadata {
 namespace {
 
 constexpr std::chrono::milliseconds kJoinRetryInterval{100};
+/// While an operator has to decide. Each attempt is an entry in the Raft log.
+constexpr std::chrono::seconds kRefusedJoinInterval{2};
 
 }  // namespace
 
@@ -56,6 +58,10 @@ void Joining::on_reply(const std::string& address, Result<io::Message> message) 
   if (!message) {
     if (message.error().code == ErrorCode::kIdentityRefused) return callbacks_.refused(message.error());
     const std::string& detail = message.error().detail;
+    if (message.error().code == ErrorCode::kRefused) {
+      retry_ = loop_.after(kRefusedJoinInterval, [this] { call_next(); });
+      return warn_once(detail);
+    }
     return warn_once(detail.empty() || self_.raft_damaged()
                          ? address + ": " + message.error().message()
                          : detail + "; --join wants the internal address (--raft-port) of a node that runs");

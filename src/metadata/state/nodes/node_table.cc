@@ -107,6 +107,23 @@ Status check_dispensable(const Draft& draft, NodeId node) {
                           node, needed, first));
 }
 
+/// An empty directory may be a volume that is not mounted. So only an operator can give up the last replica of a
+/// segment.
+Status check_replaceable(const Draft& draft, const NodeInfo& node) {
+  if (draft.level() < kDiskUseLevel || node.state == NodeState::kRemoved) return {};
+  const auto depends_on_it = [&](const SegmentInfo& segment) { return is_lost_without(draft, segment, node.id); };
+  for (const auto& [name, partition] : draft.partitions()) {
+    if (std::ranges::none_of(partition->segments.local(), depends_on_it)) continue;
+    return fail(
+        ErrorCode::kRefused,
+        fmt::format("node {0} has a new data directory, but its former one may have records that no other node has. "
+                    "Mount that volume, and start the node again. If it is lost, run `walrus-cli node remove {0} "
+                    "--lose-data`; this node then joins by itself",
+                    node.id));
+  }
+  return {};
+}
+
 void update_membership_flags(const Draft& draft, NodeInfo& node) {
   const raft::Member* member = find_member(draft.members, node.raft_id);
   node.member = member != nullptr;
@@ -128,6 +145,7 @@ Status upsert_node(Draft& draft, Version index, const UpsertNode& command) {
   } else {
     node.incarnation = index;
     if (known != nullptr) {
+      WALRUS_TRY(check_replaceable(draft, *known));
       node.former_disks = known->former_disks;
       node.former_disks.push_back(known->disk_id);
       draft.disk_uses_for_writing().erase(id);

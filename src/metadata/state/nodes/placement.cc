@@ -148,6 +148,11 @@ bool needs(const View& view, const SegmentInfo& segment, NodeId node) {
   return others < replicas - replicas / 2 && view.original(segment, node);
 }
 
+bool is_lost_without(const View& view, const SegmentInfo& segment, NodeId node) {
+  const bool has_other_copy = segment.sealed() && (segment.replicas.size() > 1 || segment.fully_uploaded());
+  return !has_other_copy && needs(view, segment, node);
+}
+
 std::uint64_t thin_without(const View& view, NodeId node) {
   const auto stays = [&](NodeId id) { return id != node && view.stays(id); };
   const auto staying = static_cast<std::size_t>(std::ranges::count_if(std::views::keys(view.nodes()), stays));

@@ -56,6 +56,9 @@ Result<std::vector<NodeId>> replicas_from(const Nodes& nodes, std::vector<NodeId
 /// replicas are too few to find its end.
 bool needs(const View& view, const SegmentInfo& segment, NodeId node);
 
+/// Records of the segment may be on no other disk than the node's, and not in the bucket.
+bool is_lost_without(const View& view, const SegmentInfo& segment, NodeId node);
+
 /// The number of segments that would have too few replicas without the node: fewer, on nodes that are up and not
 /// draining, than their topics want, or than there are such nodes if that number is lower.
 std::uint64_t thin_without(const View& view, NodeId node);
