@@ -1,13 +1,19 @@
 #include "server/copy_guard.h"
 
 #include <fmt/ranges.h>
+#include <sys/stat.h>
 
 #include <algorithm>
+#include <cstdint>
+#include <filesystem>
+#include <optional>
 #include <set>
 #include <sstream>
+#include <system_error>
 #include <utility>
 
 #include "base/checksummed_text.h"
+#include "base/crc32c.h"
 #include "base/log.h"
 
 namespace walrus::server {
@@ -42,20 +48,24 @@ Addresses addresses_before_move(const metadata::View& stored, NodeId self, const
   return addresses;
 }
 
-}  // namespace
+/// A copy of the files has another inode, and a snapshot of the volume is on another machine or at another path.
+std::uint64_t location_of(io::Disk& disk, const std::string& directory) {
+  struct stat status = {};
+  (void)::stat(directory.c_str(), &status);
+  std::error_code ignored;
+  return crc32c(fmt::format("{} {} {}", disk.read_file("/etc/machine-id").value_or(""),
+                            std::filesystem::canonical(directory, ignored).string(), status.st_ino));
+}
 
-Status guard_original(io::Disk& disk, const Config& config, const std::string& own_address,
-                      const metadata::View* stored, net::FormerAddresses& former) {
+/// `left` are the addresses to ban besides the saved ones.
+Status ban_addresses(io::Disk& disk, const Config& config, Addresses left, net::FormerAddresses& former) {
   const std::string path = config.node_directory() + "/former_addresses";
   WALRUS_ASSIGN(const Addresses saved, read_former_addresses(disk, path));
   const auto joins_any = [&](const Addresses& addresses) {
     return std::ranges::any_of(config.join, [&](const std::string& address) { return addresses.contains(address); });
   };
   Addresses banned = joins_any(saved) ? Addresses() : saved;
-  if (stored != nullptr && !config.join.empty()) {
-    Addresses left = addresses_before_move(*stored, config.node_id, own_address);
-    if (!joins_any(left)) banned.merge(left);
-  }
+  if (!joins_any(left)) banned.merge(left);
   if (banned.empty()) return saved.empty() ? Status() : disk.remove(path);
   if (banned != saved) WALRUS_TRY(disk.replace_file(path, with_checksum(fmt::format("{}\n", fmt::join(banned, "\n")))));
   log::info("this node has moved or was copied, so it does not call the former addresses {}", fmt::join(banned, ", "));
@@ -63,6 +73,24 @@ Status guard_original(io::Disk& disk, const Config& config, const std::string& o
     log::info("a member has called from a former address, so this node is no copy");
     if (const Status removed = disk.remove(path); !removed) log::warn("{}", removed.error().message());
   });
+  return {};
+}
+
+}  // namespace
+
+Status guard_original(io::Disk& disk, const Config& config, const std::string& own_address,
+                      const metadata::View* stored, net::FormerAddresses& former) {
+  const std::string path = config.node_directory() + "/location";
+  const std::uint64_t here = location_of(disk, config.node_directory());
+  const std::optional<std::uint64_t> before = parse_number_file("location", disk.read_file(path).value_or(""));
+  Addresses left;
+  if (stored != nullptr && (!config.join.empty() || before.value_or(here) != here)) {
+    left = addresses_before_move(*stored, config.node_id, own_address);
+  }
+  WALRUS_TRY(ban_addresses(disk, config, std::move(left), former));
+  if (before == here) return {};
+  const Status saved = disk.replace_file(path, number_file("location", here));  // a node starts on a full disk too
+  if (!saved) log::warn("cannot note where the data directory is: {}", saved.error().message());
   return {};
 }
 

@@ -1,8 +1,8 @@
 // Keeps a copy of a cluster from calling its original (docs/internals/adr/0076).
 //
 // A node that starts at a new address, with only new addresses in --join, does not call the addresses in its metadata.
-// The file `former_addresses` keeps that so over restarts. It ends when --join names one of those addresses, or when a
-// member calls from one. Blocking.
+// Nor does one without --join whose directory is not where it was at its last start. The file `former_addresses` keeps
+// that so over restarts. It ends when --join names one of those addresses, or when a member calls from one. Blocking.
 #pragma once
 
 #include <string>

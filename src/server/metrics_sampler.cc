@@ -23,6 +23,15 @@ std::vector<stats::NodeMetrics::Disk> disks_of(const node::Node& node) {
   return disks;
 }
 
+/// A copy of a cluster must not lead `walrus-cli` to the nodes of its original.
+std::vector<metadata::NodeInfo> members_for_clients(const metadata::View& view, const net::FormerAddresses& former) {
+  std::vector<metadata::NodeInfo> members = stats::members_of(view);
+  for (metadata::NodeInfo& member : members) {
+    if (former.is_banned(member.peer_address)) member.client_address.clear();
+  }
+  return members;
+}
+
 stats::NodeMetrics::Repair repair_figures(const controller::RepairCounters& repair) {
   return {.copies_made = repair.copies_made,
           .copies_failed = repair.copies_failed,
@@ -85,7 +94,7 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
       .topics = view->topic_count(),
       .voters = static_cast<std::uint64_t>(std::ranges::count_if(
           std::views::values(view->nodes()), [](const metadata::NodeInfo& node) { return node.voter; })),
-      .members = stats::members_of(*view),
+      .members = members_for_clients(*view, context_.former_addresses),
       .health = std::move(health),
       .problems = std::move(problems),
       .scrub = {.running = scrub.running(),

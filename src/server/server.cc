@@ -54,9 +54,7 @@ void Server::run(std::function<Result<Config>()> read_again) {
         log_when_ready();
         if (ready_logged_) security_->warn_of_access(now->access(), client_address_, kafka_listeners_);
         if (&before->nodes() != &now->nodes()) warn_of_listeners(*now);
-        // Kafka's clients give up when their login is refused.
-        const bool lacks_user = thread_context_->access_at_start.awaits_user && !now->access();
-        if (!serves_kafka_ && now->level() >= kKafkaLevel && !lacks_user) serve_kafka();
+        serve_kafka_when_ready();
       });
   remind_until_ready();
   loop_.run();
@@ -146,7 +144,15 @@ void Server::log_when_ready() {
   check_foreign_join();
 }
 
-void Server::serve_kafka() {
+void Server::serve_kafka_when_ready() {
+  const metadata::ViewPtr view = node_->view();
+  if (serves_kafka_ || view->level() < kKafkaLevel) return;
+  // Kafka's clients give up when their login is refused.
+  if (thread_context_->access_at_start.awaits_user && !view->access()) return;
+  // Until a copy has marked the members that were not copied as down, it would send clients to the original.
+  for (const auto& [id, node] : view->nodes()) {
+    if (id != config_.node_id && view->is_up(id) && former_addresses_.is_banned(node.peer_address)) return;
+  }
   serves_kafka_ = true;
   for (const auto& port : kafka_ports_) port->start();
   for (const KafkaListener& listener : kafka_listeners_) {
@@ -163,7 +169,11 @@ void Server::warn_of_listeners(const metadata::View& view) {
 
 void Server::remind_until_ready() {
   reminder_ = loop_.after(kReminderInterval, [this] {
-    if (ready_logged_) return;
+    serve_kafka_when_ready();  // a ban of addresses can end without a change of the metadata
+    if (ready_logged_) {
+      if (!serves_kafka_) remind_until_ready();
+      return;
+    }
     notify_systemd("READY=1\nSTATUS=waits for other nodes");  // whoever starts this node may start the others next
     if (!identity_.cluster_id.is_nil() && repeated_warnings_.due("no leader", loop_.now())) {
       log::warn("no Raft leader is known yet; a majority of the voters must be up");

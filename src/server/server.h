@@ -74,7 +74,7 @@ class Server {
   void on_refused(const net::PeerRefusal& refusal);
   [[noreturn]] void exit_refused(const std::string& reason);
   void log_when_ready();
-  void serve_kafka();
+  void serve_kafka_when_ready();
   void warn_of_listeners(const metadata::View& view);
   /// Logs what the node waits for, until it is ready.
   void remind_until_ready();
