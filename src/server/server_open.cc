@@ -9,6 +9,7 @@
 #include "server/process_limits.h"
 #include "server/server.h"
 #include "server/status_only.h"
+#include "server/wal_check.h"
 #include "server/wal_directory.h"
 
 namespace walrus::server {
@@ -159,6 +160,7 @@ Status Server::open_shards() {
     shard_loops_.push_back(std::make_unique<io::AsioLoop>("shard " + std::to_string(number)));
     WALRUS_ASSIGN(auto shard, ShardThread::open(*thread_context_, number, *shard_loops_.back()));
     shards_.push_back(std::move(shard));
+    WalCheck(disk_, config_.node_directory(), identity_.disk_id).mark(number);
   }
   return {};
 }

@@ -99,7 +99,6 @@ class Placement {
 
   Result<Lock> run() {
     WALRUS_ASSIGN(Lock lock, place_all());
-    for (std::uint64_t shard = 0; shard < config_.shards; ++shard) check_.mark(shard);
     WALRUS_TRY(check_.end_acceptance());
     return lock;
   }
