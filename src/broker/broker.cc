@@ -345,9 +345,9 @@ void Broker::check_placement() {
 }
 
 void Broker::balance_leaders() {
-  const LeaderBalance::Moves moves = balance_.moves(*metadata_.view(), loop_.now());
-  for (const metadata::PartitionPtr& led : moves.partitions) {
-    if (owns(led->name)) leaders_.move_elsewhere(*led, moves.avoid);
+  const metadata::ViewPtr view = metadata_.view();
+  for (const metadata::LeaderMove& move : balance_.moves(*view, loop_.now())) {
+    if (owns(move.partition->name)) leaders_.move_elsewhere(*move.partition, metadata::nodes_to_avoid(*view, move));
   }
 }
 

@@ -12,18 +12,17 @@ namespace walrus::broker {
 namespace {
 
 constexpr auto kSettleTime = limits::kRegrowDelay + std::chrono::seconds(5);
+/// For this much longer a node waits for the moves of others, after which the next plan may have some for itself.
+constexpr auto kOthersTime = std::chrono::minutes(1);
 /// One event may roll a partition three times: for a new leader, for more replicas, and for balance. A partition that
 /// rolls more often is busy, and changes its leader anyway.
 constexpr std::size_t kMaxRollsPerCause = 3;
-constexpr std::uint64_t kMovedAtATime = 256;
-constexpr std::size_t kMaxCandidates = 16 * kMovedAtATime;
-
-bool can_lead(const metadata::NodeInfo& node) { return node.stays() && node.serves(); }
+constexpr std::size_t kMovedAtATime = 256;
 
 bool node_began_to_serve(const metadata::View& before, const metadata::View& now) {
   return std::ranges::any_of(std::views::values(now.nodes()), [&](const metadata::NodeInfo& node) {
     const metadata::NodeInfo* earlier = before.find_node(node.id);
-    return can_lead(node) && (earlier == nullptr || !can_lead(*earlier));
+    return metadata::can_lead(node) && (earlier == nullptr || !metadata::can_lead(*earlier));
   });
 }
 
@@ -49,57 +48,38 @@ bool may_move(const metadata::PartitionInfo& partition, metadata::Version cause)
 void LeaderBalance::on_view(const metadata::View& before, const metadata::View& now, io::TimePoint time) {
   const ViewChange change(before, now);
   if (change.partitions_or_nodes() || now.level() != before.level()) even_ = false;
+  if (change.nodes()) {
+    planned_.clear();
+    next_plan_ = {};
+  }
   if ((change.nodes() && node_began_to_serve(before, now)) || (change.partitions() && leader_is_lost(before, now))) {
     cause_ = {.version = now.version(), .settled_at = time + kSettleTime};
   }
 }
 
-LeaderBalance::Moves LeaderBalance::moves(const metadata::View& view, io::TimePoint time) {
-  if (!cause_ || time < next_choice_ || (even_ && time < cause_->settled_at)) return {};
-  Moves moves;
-  metadata::SegmentsLed led;
-  for (const auto& [id, node] : view.nodes()) {
-    if (can_lead(node)) led[id] = 0;
+std::vector<metadata::LeaderMove> LeaderBalance::moves(const metadata::View& view, io::TimePoint time) {
+  if (!cause_) return {};
+  if (!even_ && time >= next_plan_) {
+    const auto movable = [&view, cause = cause_->version](const metadata::PartitionInfo& partition) {
+      return view.level() >= metadata::kBalanceLevel && may_move(partition, cause);
+    };
+    planned_ = metadata::plan_leader_moves(view, movable);
+    next_plan_ = time + view.scan_interval();
+    const bool is_empty = planned_.empty();
+    std::erase_if(planned_, [this](const auto& move) { return move.partition->last().leader != self_; });
+    even_ = is_empty || (planned_.empty() && time >= cause_->settled_at + kOthersTime);
   }
-  std::uint64_t total = 0;
-  for (const auto& [id, count] : view.segments_led()) {
-    if (const auto leader = led.find(id); leader != led.end()) total += leader->second = count;
-  }
-  std::uint64_t too_many = 0;
-  if (const auto own = led.find(self_); own != led.end() && view.level() >= metadata::kBalanceLevel) {
-    const std::uint64_t leads = own->second;
-    const std::uint64_t share = (total + led.size() - 1) / led.size();
-    const bool uneven = leads * led.size() * 5 > total * 6 && leads > std::ranges::min(std::views::values(led)) + 1;
-    if (uneven) too_many = std::max<std::uint64_t>(leads - share, 1);
-    for (const auto& [id, count] : led) {
-      if (count >= share || count + 1 >= leads) moves.avoid.push_back(id);
-    }
-  }
-  if (too_many > 0) choose(view, too_many, moves);
-  even_ = moves.partitions.empty();
-  if (even_ && too_many > 0) next_choice_ = time + view.scan_interval();
   if (even_ && time >= cause_->settled_at) cause_.reset();
+  std::vector<metadata::LeaderMove> moves;
+  std::erase_if(planned_, [&](const metadata::LeaderMove& move) {
+    if (moves.size() == kMovedAtATime) return false;
+    const metadata::PartitionPtr now = view.find_partition(move.partition->id);
+    if (!now || now->last().epoch != move.partition->last().epoch || now->last().state != metadata::SegmentState::kOpen)
+      return true;
+    moves.push_back({now, move.to});
+    return false;
+  });
   return moves;
-}
-
-/// Prefers partitions that can be transferred to one of their replicas: they need no new segment. The last few
-/// partitions are chosen from stripe 0 on, so that all shards agree on them.
-void LeaderBalance::choose(const metadata::View& view, std::uint64_t too_many, Moves& moves) {
-  const std::size_t wanted = std::min(too_many, kMovedAtATime);
-  const std::size_t first = too_many > kMovedAtATime ? first_stripe_ : 0;
-  const auto may_lead = [&](NodeId node) { return std::ranges::count(moves.avoid, node) == 0; };
-  std::vector<metadata::PartitionPtr> others;
-  for (std::size_t i = 0;
-       i < metadata::View::kStripes && moves.partitions.size() < wanted && others.size() < kMaxCandidates; ++i) {
-    const std::size_t stripe = (first + i) % metadata::View::kStripes;
-    if (moves.partitions.empty() && others.empty()) first_stripe_ = stripe;
-    for (const auto& [name, partition] : view.stripe(stripe).partitions) {
-      if (partition->last().leader != self_ || !may_move(*partition, cause_->version)) continue;
-      (std::ranges::any_of(partition->last().replicas, may_lead) ? moves.partitions : others).push_back(partition);
-    }
-  }
-  moves.partitions.insert(moves.partitions.end(), others.begin(), others.end());
-  moves.partitions.resize(std::min(moves.partitions.size(), wanted));
 }
 
 }  // namespace walrus::broker

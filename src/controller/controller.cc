@@ -201,7 +201,7 @@ void Controller::plan_drops(const metadata::ViewPtr& view) {
     std::optional<NodeId> surplus = plan_repair(*view, *partition, segment, departed_).surplus;
     if (!surplus || proposals_in_flight_ >= kDropsPerTick) return surplus.has_value();
     if (!departed_.has_departed(*surplus)) {
-      if (!held_) held_.emplace(view, HeldBytes(*view), loop_.now() + view->scan_interval());
+      if (!held_) held_.emplace(view, HeldBytes::of_all(*view), loop_.now() + view->scan_interval());
       surplus = held_->bytes.relieve_fullest(segment).value_or(*surplus);
     }
     log::debug("topic {} segment {}: node {} is a surplus holder and is dropped", partition->name, segment.id,

@@ -8,18 +8,11 @@
 #include <vector>
 
 #include "kafka/brokers.h"
+#include "metadata/state/nodes/disk_space.h"
 #include "metadata/state/nodes/placement.h"
 
 namespace walrus::kafka {
 namespace {
-
-/// Repair makes no more replicas than this. Nodes that are down count, since they may come back.
-std::size_t count_lasting_nodes(const metadata::View& view) {
-  const auto lasts = [](const metadata::NodeInfo& node) {
-    return node.state != metadata::NodeState::kRemoved && !node.draining;
-  };
-  return static_cast<std::size_t>(std::ranges::count_if(std::views::values(view.nodes()), lasts));
-}
 
 /// The nodes that are next in line for `count` more replicas of the segment.
 std::vector<std::int32_t> next_holders(const metadata::View& view, const metadata::SegmentInfo& segment,
@@ -38,7 +31,7 @@ std::vector<std::int32_t> next_holders(const metadata::View& view, const metadat
 std::optional<ListPartitionReassignmentsResponse::Partition> find_reassignment(
     const metadata::View& view, const metadata::PartitionInfo& partition) {
   const std::size_t wanted = partition.topic->replicas_wanted;
-  const std::size_t possible = std::min(wanted, count_lasting_nodes(view));
+  const std::size_t possible = std::min(wanted, metadata::count_lasting_nodes(view));
   for (const metadata::SegmentInfo& segment : partition.segments.local()) {
     if (segment.opened().value() >= partition.topic->options_version) break;
     const std::size_t count = segment.replicas.size();

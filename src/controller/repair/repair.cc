@@ -85,7 +85,7 @@ io::Flow<> Repair::rebalance(metadata::ViewPtr view) {
   const auto down = [](const auto& node) { return node.second.state == metadata::NodeState::kDown; };
   if (view->level() < metadata::kBalanceLevel || std::ranges::any_of(view->nodes(), down)) co_return;
   if (!view->find_node(options_.self)->serves()) co_return;
-  HeldBytes held(view->nodes());
+  HeldBytes held(*view);
   co_await metadata::scan_partitions(shard_.loop, view, [&](const metadata::PartitionInfo& each) { held.add(each); });
   const metadata::ViewPtr now = shard_.metadata.view();
   const bool undisturbed = running_.empty() && &now->nodes() == &view->nodes();
@@ -93,7 +93,6 @@ io::Flow<> Repair::rebalance(metadata::ViewPtr view) {
 }
 
 void Repair::move_replica_here(const metadata::View& view, const HeldBytes& held) {
-  const std::uint64_t free = space_.left().available.bytes;
   // Starts at a random stripe, so that a segment which cannot be copied does not keep all others from moving.
   const std::size_t first = shard_.loop.random() % metadata::View::kStripes;
   for (std::size_t i = 0; i < metadata::View::kStripes; ++i) {
@@ -101,9 +100,7 @@ void Repair::move_replica_here(const metadata::View& view, const HeldBytes& held
       if (!shard_.owns(name)) continue;
       const auto local = partition->segments.local();
       const auto found = std::ranges::find_if(local, [&](const auto& each) {
-        const bool fits = held.of(options_.self) + 2 * each.bytes < free;  // a small disk stays half empty
-        return fits && each.replicas.size() == partition->topic->replicas_wanted &&
-               held.should_move(each, options_.self);
+        return each.replicas.size() == partition->topic->replicas_wanted && held.should_move(each, options_.self);
       });
       if (found == local.end()) continue;
       const metadata::SegmentInfo& segment = *found;

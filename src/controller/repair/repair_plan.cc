@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "metadata/state/feature_level.h"
 #include "metadata/state/nodes/placement.h"
 
 namespace walrus::controller {
@@ -18,10 +19,11 @@ void address(Change& change, const metadata::View& view, const metadata::Partiti
   change.set_incarnation(info != nullptr ? info->incarnation : 0);
 }
 
-/// A node that is down may come back with all of its replicas.
+/// A node that is down may come back with all of its replicas, and a drain may be cancelled.
 bool may_return(const metadata::View& view, NodeId holder) {
   const metadata::NodeInfo* node = view.find_node(holder);
-  return node != nullptr && node->state == metadata::NodeState::kDown && !node->draining;
+  if (node == nullptr || node->state == metadata::NodeState::kRemoved) return false;
+  return !node->draining || view.level() >= metadata::kDiskUseLevel;
 }
 
 std::vector<NodeId> candidates_for(const metadata::View& view, const metadata::SegmentInfo& segment,
@@ -74,6 +76,10 @@ RepairPlan plan_repair(const metadata::View& view, const metadata::PartitionInfo
   if (counted < wanted) {
     plan.missing = wanted - counted;
     plan.candidates = candidates_for(view, segment, departed);
+  } else if (segment.replicas.size() < partition.topic->replicas_wanted) {  // all nodes that stay are holders
+    metadata::add_draining_nodes(view, plan.candidates);
+    std::erase_if(plan.candidates, [&](NodeId node) { return segment.has_replica(node); });
+    plan.missing = plan.candidates.empty() ? 0 : 1;
   } else if (up == wanted && up == segment.replicas.size()) {
     plan_another_rack(view, segment, departed, plan);
   }

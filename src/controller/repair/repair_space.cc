@@ -1,10 +1,11 @@
 #include "controller/repair/repair_space.h"
 
+#include "metadata/state/nodes/disk_space.h"
+
 namespace walrus::controller {
 namespace {
 
 constexpr std::uint64_t kPercentLeftByRestores = 5;
-constexpr std::uint64_t kPercentLeftByMoves = 15;
 constexpr std::uint64_t kInodesLeftByMoves = 4'000;
 
 }  // namespace
@@ -17,8 +18,9 @@ const DiskSpaceLeft& RepairSpace::left() {
 bool RepairSpace::reserve(storage::SegmentKey key, std::uint64_t bytes, Purpose purpose) {
   const auto& [available, volume_bytes] = left();
   const bool moves = purpose == Purpose::kMove;
-  const storage::Space needed{bytes + volume_bytes / 100 * (moves ? kPercentLeftByMoves : kPercentLeftByRestores),
-                              moves ? kInodesLeftByMoves : 0};
+  const storage::Space needed{
+      bytes + volume_bytes / 100 * (moves ? metadata::kPercentLeftByMoves : kPercentLeftByRestores),
+      moves ? kInodesLeftByMoves : 0};
   if (bytes > 0 && !available.covers(needed)) {
     if (waiting_.insert(key).second) ++counters_.without_space;
     return false;

@@ -31,8 +31,7 @@ class RepairSpace {
   RepairSpace(std::function<DiskSpaceLeft()> measure, RepairCounters& counters)
       : measure_(std::move(measure)), counters_(counters) {}
 
-  /// Measures the disk once, until refresh().
-  const DiskSpaceLeft& left();
+  /// The next reserve() measures the disk again.
   void refresh() { left_.reset(); }
 
   /// True if the copy may begin; its bytes then count until release(). If it would not fit even alone, the segment
@@ -46,6 +45,8 @@ class RepairSpace {
   }
 
  private:
+  const DiskSpaceLeft& left();
+
   const std::function<DiskSpaceLeft()> measure_;
   RepairCounters& counters_;
   std::optional<DiskSpaceLeft> left_;

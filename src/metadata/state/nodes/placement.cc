@@ -4,6 +4,10 @@
 
 #include <algorithm>
 #include <ranges>
+#include <tuple>
+
+#include "metadata/state/feature_level.h"
+#include "metadata/state/nodes/disk_space.h"
 
 namespace walrus::metadata {
 namespace {
@@ -16,9 +20,9 @@ Reluctance reluctance_of(const NodeInfo& node) {
   return node.draining ? Reluctance::kDrains : Reluctance::kNone;
 }
 
-std::uint64_t count_led(const SegmentsLed& led, NodeId node) {
-  const auto found = led.find(node);
-  return found == led.end() ? 0 : found->second;
+std::uint64_t count_of(const std::map<NodeId, std::uint64_t>& counts, NodeId node) {
+  const auto found = counts.find(node);
+  return found == counts.end() ? 0 : found->second;
 }
 
 void add_fallback_nodes(const Nodes& nodes, std::vector<NodeId>& order) {
@@ -63,7 +67,7 @@ NodeId least_loaded(const Nodes& nodes, const SegmentsLed& led, std::span<const 
   std::pair<bool, std::uint64_t> lowest;  // whether it is degraded, and how many segments it leads
   for (const auto& [id, node] : nodes) {
     if (!node.stays() || std::ranges::find(avoid, id) != avoid.end()) continue;
-    const std::pair load(!node.serves(), count_led(led, id));
+    const std::pair load(!node.serves(), count_of(led, id));
     if (best == NodeId() || load < lowest) {
       best = id;
       lowest = load;
@@ -82,11 +86,11 @@ NodeId leader_to_keep(const Nodes& nodes, const SegmentsLed& led, NodeId current
   std::uint64_t staying = 0;
   for (const auto& [id, node] : nodes) {
     if (!node.stays()) continue;
-    total += count_led(led, id);
+    total += count_of(led, id);
     ++staying;
   }
-  const std::uint64_t leads = count_led(led, current);
-  const bool too_many = leads * staying * 5 > total * 6 && leads > count_led(led, other) + 1;
+  const std::uint64_t leads = count_of(led, current);
+  const bool too_many = leads * staying * 5 > total * 6 && leads > count_of(led, other) + 1;
   return too_many ? other : current;
 }
 
@@ -98,7 +102,7 @@ NodeId next_rotating_leader(const Nodes& nodes, const SegmentsLed& led, NodeId c
   passed_over.push_back(current);
   const NodeId other = least_loaded(nodes, led, passed_over);
   if (other == NodeId() || !nodes.at(other).serves()) return order.front();
-  return count_led(led, order.front()) > count_led(led, other) + 1 ? other : order.front();
+  return count_of(led, order.front()) > count_of(led, other) + 1 ? other : order.front();
 }
 
 std::size_t fewest_replicas(const Nodes& nodes, std::size_t wanted) {
@@ -118,7 +122,35 @@ std::vector<NodeId> next_candidates(const View& view, const PartitionInfo& parti
     return placement_order(view.nodes(), leader, avoid);
   }
   const auto choose = partition.topic->rotates_leader ? next_rotating_leader : leader_to_keep;
-  return placement_led_by(view.nodes(), choose(view.nodes(), view.segments_led(), leader, avoid), avoid);
+  std::vector<NodeId> order =
+      placement_led_by(view.nodes(), choose(view.nodes(), view.segments_led(), leader, avoid), avoid);
+  order_followers(view, order, partition.topic->replicas_wanted, partition.last().replicas, avoid);
+  add_draining_nodes(view, order);
+  return order;
+}
+
+void order_followers(const View& view, std::vector<NodeId>& order, std::size_t wanted, std::span<const NodeId> current,
+                     std::span<const NodeId> avoid) {
+  if (view.level() < kDiskUseLevel || order.size() <= wanted) return;
+  std::vector<std::tuple<bool, double, bool, std::size_t, NodeId>> ranked;
+  for (std::size_t i = 1; i < order.size(); ++i) {
+    const bool is_new = std::ranges::count(current, order[i]) == 0;
+    const std::uint64_t replicas = count_of(view.open_replicas(), order[i]) + (is_new ? 1 : 0);
+    ranked.emplace_back(std::ranges::count(avoid, order[i]) > 0,
+                        static_cast<double>(replicas) / disk_weight(view, order[i]), is_new, i, order[i]);
+  }
+  std::ranges::sort(ranked);
+  std::ranges::transform(ranked, order.begin() + 1, [](const auto& rank) { return std::get<NodeId>(rank); });
+  const auto avoided = std::find_first_of(order.begin() + 1, order.end(), avoid.begin(), avoid.end());
+  spread_over_racks(view.nodes(), std::span(order.begin(), avoided));
+  spread_over_racks(view.nodes(), std::span(avoided, order.end()), std::span(order.begin(), avoided));
+}
+
+void add_draining_nodes(const View& view, std::vector<NodeId>& order) {
+  if (view.level() < kDiskUseLevel) return;
+  for (const auto& [id, node] : view.nodes()) {
+    if (node.draining && node.serves() && std::ranges::count(order, id) == 0) order.push_back(id);
+  }
 }
 
 Result<std::vector<NodeId>> replicas_from(const Nodes& nodes, std::vector<NodeId> candidates, std::size_t wanted) {
@@ -149,8 +181,11 @@ bool needs(const View& view, const SegmentInfo& segment, NodeId node) {
 }
 
 bool is_lost_without(const View& view, const SegmentInfo& segment, NodeId node) {
-  const bool has_other_copy = segment.sealed() && (segment.replicas.size() > 1 || segment.fully_uploaded());
-  return !has_other_copy && needs(view, segment, node);
+  if (segment.sealed()) return !segment.fully_uploaded() && needs(view, segment, node);
+  if (!segment.has_replica(node) || !view.original(segment, node)) return false;
+  const auto works = [&](NodeId other) { return other != node && view.is_up(other) && view.original(segment, other); };
+  const std::size_t replicas = segment.replicas.size();
+  return static_cast<std::size_t>(std::ranges::count_if(segment.replicas, works)) < replicas - replicas / 2;
 }
 
 std::uint64_t thin_without(const View& view, NodeId node) {
@@ -178,22 +213,27 @@ bool held_beside(const View& view, const SegmentInfo& segment, NodeId node) {
 
 bool better_placement_exists(const View& view, const PartitionInfo& partition, std::span<const NodeId> restarting) {
   const SegmentInfo& open = partition.last();
-  const std::vector<NodeId> order = placement_order(view.nodes(), open.leader);
+  std::vector<NodeId> order = placement_order(view.nodes(), open.leader);
   if (order.size() < fewest_replicas(view.nodes(), partition.topic->replicas_wanted)) return false;
   if (open.replicas.size() > partition.topic->replicas_wanted) return true;
   const NodeInfo& best = *view.find_node(order.front());
+  const bool followers_can_leave =
+      view.level() < kDiskUseLevel || !std::ranges::all_of(order, [&](NodeId node) { return open.has_replica(node); });
   std::size_t healthy = 0;
   for (const NodeId replica : open.replicas) {
     const NodeInfo* node = view.find_node(replica);
     if (node == nullptr || node->state == NodeState::kRemoved || !view.original(open, replica)) return true;
-    if (node->draining && !best.draining) return true;
+    if (node->draining && !best.draining && (replica == open.leader || followers_can_leave)) return true;
     const bool returns = std::ranges::find(restarting, replica) != restarting.end();
     if (returns || node->serves() || (node->state == NodeState::kUp && !best.serves())) ++healthy;
   }
+  const std::size_t preferred = order.size();
+  add_draining_nodes(view, order);
   const std::size_t possible = std::min<std::size_t>(partition.topic->replicas_wanted, order.size());
   if (healthy < possible) return true;
   const Nodes& nodes = view.nodes();
-  return has_racks(nodes) && count_racks(nodes, open.replicas) < std::min(possible, count_racks(nodes, order));
+  return has_racks(nodes) &&
+         count_racks(nodes, open.replicas) < std::min(possible, count_racks(nodes, std::span(order).first(preferred)));
 }
 
 bool must_hand_over(const View& view, const PartitionInfo& partition) {
@@ -204,7 +244,7 @@ bool must_hand_over(const View& view, const PartitionInfo& partition) {
 }
 
 bool leads_what_others_can(const View& view, NodeId node) {
-  if (count_led(view.segments_led(), node) == 0) return false;
+  if (count_of(view.segments_led(), node) == 0) return false;
   for (std::size_t i = View::kStripes; i-- > 0;) {  // a node hands over the last stripes last
     for (const auto& [name, partition] : view.stripe(i).partitions) {
       const bool leads = partition->last().leader == node && partition->last().state == SegmentState::kOpen;
@@ -220,6 +260,7 @@ bool can_avoid_slow_replicas(const View& view, const PartitionInfo& partition, s
   std::vector<NodeId> order = placement_order(view.nodes(), leader, slow);
   if (order.size() < fewest_replicas(view.nodes(), partition.topic->replicas_wanted)) return false;
   if (is_slow(leader) && !is_slow(order.front())) return true;
+  add_draining_nodes(view, order);
   order.resize(std::min<std::size_t>(order.size(), partition.topic->replicas_wanted));
   return std::ranges::any_of(slow, [&](NodeId node) { return std::ranges::find(order, node) == order.end(); });
 }

@@ -48,6 +48,13 @@ std::size_t fewest_replicas(const Nodes& nodes, std::size_t wanted);
 /// Candidates for the partition's next segment, the leader first.
 std::vector<NodeId> next_candidates(const View& view, const PartitionInfo& partition, std::span<const NodeId> avoid);
 
+/// Sorts the candidates after the leader: by rack, and then by their open replicas for each byte of disk. Among equals
+/// the partition's `current` replicas stay. The nodes in `avoid` come last.
+void order_followers(const View& view, std::vector<NodeId>& order, std::size_t wanted,
+                     std::span<const NodeId> current = {}, std::span<const NodeId> avoid = {});
+/// Appends the healthy draining nodes. They get the replicas for which no other node is left.
+void add_draining_nodes(const View& view, std::vector<NodeId>& order);
+
 /// The first `wanted` candidates. If they are too few for a segment, the draining and then the degraded nodes are
 /// added. kUnavailable if they are still too few.
 Result<std::vector<NodeId>> replicas_from(const Nodes& nodes, std::vector<NodeId> candidates, std::size_t wanted);
@@ -70,9 +77,8 @@ bool enough_holders(const View& view, const PartitionInfo& partition, const Segm
 bool held_beside(const View& view, const SegmentInfo& segment, NodeId node);
 
 /// A new segment of the partition would have better nodes than the open one: more that are up (as far as wanted), no
-/// more than wanted, more racks, or none that is draining, was removed or has lost its disk. False while too few nodes
-/// are up for a new segment.
-/// Replicas on the nodes in `restarting` count as healthy.
+/// more than wanted, more racks, fewer that are draining, or none that was removed or has lost its disk. False while
+/// too few nodes are up for a new segment. Replicas on the nodes in `restarting` count as healthy.
 bool better_placement_exists(const View& view, const PartitionInfo& partition, std::span<const NodeId> restarting = {});
 
 /// The leader of the partition's open segment is degraded, and a healthy node would lead the next one.

@@ -275,6 +275,8 @@ Result<SegmentInfo> first_segment(const Draft& draft, Version index, std::uint32
   std::vector<NodeId> order = placement_order(draft.nodes(), least_loaded(draft.nodes(), load));
   if (!order.empty()) std::ranges::rotate(order, order.end() - 1);  // the least loaded node itself leads
   spread_over_racks(draft.nodes(), order);
+  order_followers(draft, order, wanted);
+  add_draining_nodes(draft, order);
   Result<SegmentInfo> segment = new_segment(draft, index, SegmentId(0), Offset(0), std::move(order), wanted);
   if (segment) ++led_in_topic[segment->leader];
   return segment;
