@@ -287,7 +287,7 @@ groups:
           description: "walrus-cli status names the cause and the next step."
       - alert: WalrusFinding
         # The kinds that no other rule covers.
-        expr: walrus_findings{kind=~"not_voting|unchecked|disk_filling|repair_paused|tokens_refused|open_to_all"} > 0
+        expr: walrus_findings{kind=~"not_voting|unchecked|disk_filling|no_space_for_repair|repair_paused|tokens_refused|open_to_all"} > 0
         for: 30m
         labels: {severity: warning}
         annotations:

@@ -45,9 +45,7 @@ void check_partitions(const ClusterFacts& cluster, Findings& findings) {
     findings.push_back(
         {kind("under_replicated"),
          fmt::format("partitions with fewer copies than they want: {}", cluster.under_replicated),
-         std::ranges::any_of(cluster.members, &Member::draining)
-             ? "A draining node gets no replicas. If too few others are left, add a node, or cancel the drain."
-             : "The cluster restores the replicas by itself, once enough nodes are up."});
+         "The cluster restores the replicas by itself, once enough nodes are up and one has the records."});
   }
   if (cluster.lost_segments > 0) {
     findings.push_back({kind("segments_lost"),
@@ -141,7 +139,15 @@ void check_cluster(const NodeFacts& node, Findings& findings) {
   check_tolerance(cluster, findings);
   if (std::string risk = rack_risk(cluster); !risk.empty()) {
     findings.push_back(
-        {kind("rack_failure_not_tolerated"), std::move(risk), "Keep nodes running in at least three racks."});
+        {kind("rack_failure_not_tolerated"), std::move(risk),
+         "Keep nodes running in at least three racks. The cluster then spreads voters and replicas by itself."});
+  }
+  if (cluster.tolerance && !cluster.tolerance->too_large.empty()) {
+    findings.push_back(
+        {kind("no_space_for_repair"),
+         fmt::format("if node {} is lost, the other disks may lack the space for its replicas",
+                     fmt::join(cluster.tolerance->too_large, " or ")),
+         "Partitions would then stay under-replicated. Add a node, enlarge the disks, or shorten the retention."});
   }
   check_metadata(node, findings);
   check_backup(cluster.backup, findings);

@@ -71,11 +71,13 @@ std::vector<ReportedProblem> read_cluster_problems(Field metrics) {
 
 std::optional<Tolerance> read_tolerance(Field tolerance) {
   if (!tolerance.exists()) return std::nullopt;
-  return Tolerance{.nodes = tolerance["nodes"].count(),
-                   .voters = tolerance["voters"].count(),
-                   .partitions_at_risk = tolerance["partitions_at_risk"].count(),
-                   .racks = tolerance["racks"].texts(),
-                   .vital_racks = tolerance["vital_racks"].texts()};
+  Tolerance read{.nodes = tolerance["nodes"].count(),
+                 .voters = tolerance["voters"].count(),
+                 .partitions_at_risk = tolerance["partitions_at_risk"].count(),
+                 .racks = tolerance["racks"].texts(),
+                 .vital_racks = tolerance["vital_racks"].texts()};
+  for (const Field node : tolerance["too_large"].list()) read.too_large.push_back(node.node().value());
+  return read;
 }
 
 std::string largest_table(const std::vector<Field>& tables) {

@@ -29,6 +29,7 @@ struct Tolerance {
   std::uint64_t partitions_at_risk = 0;       ///< those that tolerate no failure
   std::vector<std::string> racks = {};        ///< any one of these may fail
   std::vector<std::string> vital_racks = {};  ///< the other racks
+  std::vector<std::uint64_t> too_large = {};  ///< nodes for whose replicas the others may lack the space
 };
 
 /// A problem as a node has reported it.

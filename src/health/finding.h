@@ -55,6 +55,7 @@ inline constexpr auto kKinds = std::to_array<Kind>({
     {"rack_failure_not_tolerated", Severity::kWarning},
     {"disk_nearly_full", Severity::kWarning},
     {"disk_filling", Severity::kWarning},
+    {"no_space_for_repair", Severity::kWarning},
     {"repair_paused", Severity::kWarning},
     {"inodes_nearly_gone", Severity::kWarning},
     {"certificate_expiring", Severity::kWarning},

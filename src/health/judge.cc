@@ -128,6 +128,7 @@ nlohmann::ordered_json tolerance_json(const std::optional<Tolerance>& tolerance)
           {"partitions_at_risk", tolerance->partitions_at_risk},
           {"racks", tolerance->racks},
           {"vital_racks", tolerance->vital_racks},
+          {"too_large", tolerance->too_large},
           {"text", tolerance_text(*tolerance)}};
 }
 

@@ -28,6 +28,7 @@ ToleranceCount::ToleranceCount(const metadata::View& view) : view_(view) {
 }
 
 void ToleranceCount::add(const metadata::PartitionInfo& partition) {
+  estimate_.add(partition);
   std::uint64_t spare = UINT64_MAX;
   std::vector<const metadata::NodeInfo*> working;
   for (const metadata::SegmentInfo& segment : partition.segments.local()) {
@@ -59,6 +60,10 @@ health::Tolerance ToleranceCount::result() const {
   health::Tolerance tolerance = tolerance_;
   for (const auto& [rack, is_vital] : is_vital_) {
     (is_vital ? tolerance.vital_racks : tolerance.racks).push_back(rack.empty() ? "(none)" : rack);
+  }
+  for (const auto& [id, node] : view_.nodes()) {
+    const auto moves = view_.is_up(id) ? estimate_.without(id) : std::nullopt;
+    if (moves && moves->fitting < moves->bytes) tolerance.too_large.push_back(id.value());
   }
   return tolerance;
 }

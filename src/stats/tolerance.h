@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "health/facts.h"
+#include "metadata/state/nodes/disk_space.h"
 #include "metadata/state/view.h"
 
 namespace walrus::stats {
@@ -25,6 +26,7 @@ class ToleranceCount {
   std::uint64_t require(const std::vector<const metadata::NodeInfo*>& nodes, std::size_t needed);
 
   const metadata::View& view_;
+  metadata::MoveEstimate estimate_{view_};
   health::Tolerance tolerance_;
   std::map<std::string, bool> is_vital_;  // for each rack; empty if no node has one
 };

@@ -77,6 +77,7 @@ TEST(Judge, FindsWhatIsWrongWithTheCluster) {
       {R"({"metadata": {"used_bytes": 79}})", ""},
       {R"({"metadata": {"used_bytes": 80}})", "metadata_nearly_full"},
       {R"({"metadata": {"used_bytes": 99}})", "metadata_full"},
+      {R"({"tolerance": {"too_large": [2]}})", "no_space_for_repair"},
       {R"({"metadata_level": 4})", "level_held"},
       {R"({"oldest_transaction_age_ms": 299999})", ""},
       {R"({"oldest_transaction_age_ms": 300000})", "long_transaction"},
