@@ -236,10 +236,13 @@ void add_node(CLI::App& app, CommandLine& line) {
   add_json_flag(add(NodeOptions::Action::kList, "list", "print the state of each node and its replicas"),
                 line.node.json);
   auto* drain = add(NodeOptions::Action::kDrain, "drain", "move all partitions and replicas off a node");
-  drain->add_option("node", line.node.node, "the node's id")->required()->check(from_one());
   drain->add_flag("--cancel", line.node.cancel, "stop draining the node");
   auto* remove = add(NodeOptions::Action::kRemove, "remove", "remove a node from the cluster permanently");
-  remove->add_option("node", line.node.node, "the node's id")->required()->check(from_one());
+  for (auto* change : {drain, remove}) {
+    change->add_option("node", line.node.node, "the node's id")->required()->check(from_one());
+    change->add_flag("--yes", line.node.yes, "do not ask at a terminal");
+    change->add_flag("--dry-run", line.node.dry_run, "only print what it would do to redundancy and disk space");
+  }
   remove->add_flag("--lose-data", line.node.lose_data, "even if it has the only replica of some data");
 }
 

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <iostream>
+#include <unistd.h>
 #include <vector>
 
 #include "cli/console.h"
@@ -20,7 +22,7 @@ std::string state_of(const Json& node) {
   auto state = node.value("state", std::string("?"));
   if (const std::string degraded = node.value("trouble", std::string()); !degraded.empty()) state += ", " + degraded;
   if (!node.value("draining", false)) return state;
-  const bool drained = node.value("replicas_held", 0) == 0 && node.value("segments_led", 0) == 0;
+  const bool drained = node.value("drained", node.value("replicas_held", 0) == 0 && node.value("segments_led", 0) == 0);
   return state + (drained ? ", drained" : ", draining");
 }
 
@@ -37,7 +39,39 @@ TableRow row_of(const Json& node) {
           number("sealed_bytes_held")};
 }
 
-ExitStatus done_or_report(const client::Result<void>& done) {
+/// One sentence on each line. A user may have the right to change the cluster, and not to describe it.
+std::string effects_of(const client::Result<std::string>& reply, const NodeOptions& options) {
+  if (options.cancel) return "The node gets new segments again.\n";
+  if (!reply) return fmt::format("The effects are unknown: {}.\n", reply.error().text);
+  const char* const field = options.action == NodeOptions::Action::kDrain ? "drain_effects" : "removal_effects";
+  for (const Json& node : Json::parse(*reply, nullptr, false)) {
+    if (!node.is_object() || node.value("node_id", std::uint64_t{0}) != options.node) continue;
+    if (!node.contains(field)) return "The effects are unknown: the server has an older version.\n";
+    std::string text;
+    for (const Json& effect : node.at(field)) text += printable(effect.get<std::string>()) + "\n";
+    return text;
+  }
+  return fmt::format("The cluster has no node {}.\n", options.node);
+}
+
+bool is_change_confirmed(client::Connection& connection, const NodeOptions& options) {
+  if (options.yes || options.cancel || ::isatty(STDIN_FILENO) == 0 || ::isatty(STDERR_FILENO) == 0) return true;
+  std::cerr << effects_of(connection.nodes(), options)
+            << (options.action == NodeOptions::Action::kDrain ? "Drain" : "Permanently remove") << " node "
+            << options.node << "? [y/N] ";
+  std::string typed;
+  return std::getline(std::cin, typed) && (typed.starts_with('y') || typed.starts_with('Y'));
+}
+
+ExitStatus change_node(client::Connection& connection, const NodeOptions& options) {
+  if (options.dry_run) {
+    const auto nodes = connection.nodes();
+    return nodes ? print_text(effects_of(nodes, options)) : report(nodes.error(), RequestKind::kOther, {});
+  }
+  if (!is_change_confirmed(connection, options)) return report(ExitStatus::kRefused, "nothing was changed");
+  const auto done = options.action == NodeOptions::Action::kDrain
+                        ? connection.drain_node(options.node, options.cancel)
+                        : connection.remove_node(options.node, options.lose_data);
   return done ? print_text("OK\n") : report(done.error(), RequestKind::kOther, {});
 }
 
@@ -58,18 +92,10 @@ std::string node_table(const std::string& json) {
 }
 
 ExitStatus run_node(client::Connection& connection, const NodeOptions& options) {
-  switch (options.action) {
-    case NodeOptions::Action::kList: {
-      const auto nodes = connection.nodes();
-      if (!nodes) return report(nodes.error(), RequestKind::kOther, {});
-      return print_text(options.json ? *nodes + "\n" : node_table(*nodes));
-    }
-    case NodeOptions::Action::kDrain:
-      return done_or_report(connection.drain_node(options.node, options.cancel));
-    case NodeOptions::Action::kRemove:
-      return done_or_report(connection.remove_node(options.node, options.lose_data));
-  }
-  return ExitStatus::kUsage;
+  if (options.action != NodeOptions::Action::kList) return change_node(connection, options);
+  const auto nodes = connection.nodes();
+  if (!nodes) return report(nodes.error(), RequestKind::kOther, {});
+  return print_text(options.json ? *nodes + "\n" : node_table(*nodes));
 }
 
 }  // namespace walrus::cli

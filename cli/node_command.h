@@ -16,6 +16,8 @@ struct NodeOptions {
   bool json = false;       ///< list: as the server sent it
   bool cancel = false;     ///< drain: stop draining
   bool lose_data = false;  ///< remove: even if no other node has its data
+  bool yes = false;        ///< drain, remove: do not ask at a terminal
+  bool dry_run = false;    ///< drain, remove: only print the effects
 };
 
 ExitStatus run_node(client::Connection& connection, const NodeOptions& options);

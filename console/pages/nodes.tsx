@@ -17,7 +17,7 @@ function NodeState({ node }: { node: Node }) {
   if (!node.report) return <State tone="warning">does not answer</State>;
   if (node.degraded) return <State tone="warning">degraded: {node.degraded}</State>;
   if (!node.draining) return <State tone="muted">up</State>;
-  return <State tone="warning">{node.replicas === 0 ? "drained" : `draining, ${plain(bytes(node.sealed_bytes))} left`}</State>;
+  return <State tone="warning">{node.drained ? "drained" : `draining, ${plain(bytes(node.sealed_bytes))} left`}</State>;
 }
 
 function Disk({ report }: { report: Node["report"] }) {
@@ -95,10 +95,7 @@ function Drain({ node, close }: { node: Node; close: () => void }) {
     <Dialog title={cancels ? `Stop draining node ${node.id}` : `Drain node ${node.id}`} verb={cancels ? "Stop draining" : "Drain"} close={close}
       call={{ method: cancels ? "DELETE" : "PUT", url: api(["nodes", node.id, "drain"]) }}
       cli={["node", "drain", String(node.id), ...(cancels ? ["--cancel"] : [])]}>
-      <p>
-        {cancels ? "The node gets new segments again." :
-          `Its ${counted(node.replicas, "replica")} move to other nodes, as far as there are enough of those, and it gets no new ones.`}
-      </p>
+      {cancels ? <p>The node gets new segments again.</p> : node.drain_effects.map((effect) => <p key={effect}>{effect}</p>)}
     </Dialog>
   );
 }
@@ -110,6 +107,7 @@ function Remove({ node, close }: { node: Node; close: () => void }) {
       call={{ method: "DELETE", url: api(["nodes", node.id], { lose_data: losesData }) }}
       cli={["node", "remove", String(node.id), ...(losesData ? ["--lose-data"] : [])]}>
       <p>The node leaves the cluster permanently. It holds {counted(node.replicas, "replica")}.</p>
+      {node.removal_effects.map((effect) => <p key={effect}>{effect}</p>)}
       <Check label="Also if that loses records which no other node has" checked={losesData} set={setLosesData} />
     </Dialog>
   );

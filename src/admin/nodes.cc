@@ -2,8 +2,11 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <ranges>
 #include <utility>
 
+#include "metadata/state/feature_level.h"
 #include "metadata/state/nodes/placement.h"
 #include "metadata/state/uuid_bytes.h"
 
@@ -19,22 +22,93 @@ Status name_node(const metadata::View& view, NodeId id, auto& command) {
   return {};
 }
 
+void add_segment(const metadata::View& view, const metadata::SegmentInfo& segment, std::size_t wanted,
+                 std::size_t lasting_nodes, std::map<NodeId, NodeLoad>& loads) {
+  const auto lasts = [&view](NodeId id) {
+    const metadata::NodeInfo* const node = view.find_node(id);
+    return node != nullptr && node->state != metadata::NodeState::kRemoved && !node->draining;
+  };
+  const bool is_everywhere =
+      lasting_nodes <= wanted && std::cmp_equal(std::ranges::count_if(segment.replicas, lasts), lasting_nodes);
+  if (!segment.sealed()) ++loads[segment.leader].leads;
+  for (const NodeId replica : segment.replicas) {
+    NodeLoad& load = loads[replica];
+    ++load.replicas;
+    if (is_everywhere && (lasting_nodes < wanted || lasts(replica))) ++load.stranded;
+    if (metadata::is_lost_without(view, segment, replica)) ++load.last_replicas;
+    if (!segment.sealed()) continue;
+    load.records += segment.end - segment.base;
+    load.bytes += segment.bytes;
+  }
+}
+
+void add_move_effects(const NodeLoad& load, std::vector<std::string>& effects) {
+  if (load.replicas == load.stranded) return;
+  const auto& moves = load.moves;
+  const std::string space =
+      !moves              ? "It is not known yet whether those have the space."
+      : moves->bytes == 0 ? "That takes no space on the nodes that are up."
+      : moves->fitting == moves->bytes
+          ? "They have the space."
+          : fmt::format("They may have space for only {} % of that. Copying stops where writers need the space.",
+                        100 * moves->fitting / moves->bytes);
+  effects.push_back(fmt::format("Replicas that move to other nodes: {}. {}", load.replicas - load.stranded, space));
+}
+
 }  // namespace
 
 std::map<NodeId, NodeLoad> node_loads(const metadata::View& view) {
-  std::map<NodeId, NodeLoad> result;
+  std::map<NodeId, NodeLoad> loads;
+  metadata::MoveEstimate estimate(view);
+  const std::size_t lasting_nodes = metadata::count_lasting_nodes(view);
   for (const auto& [name, partition] : view.partitions()) {
+    estimate.add(*partition);
     for (const metadata::SegmentInfo& segment : partition->segments.local()) {
-      if (!segment.sealed()) ++result[segment.leader].leads;
-      for (const NodeId replica : segment.replicas) {
-        ++result[replica].replicas;
-        if (!segment.sealed()) continue;
-        result[replica].records += segment.end - segment.base;
-        result[replica].bytes += segment.bytes;
-      }
+      add_segment(view, segment, partition->topic->replicas_wanted, lasting_nodes, loads);
     }
   }
-  return result;
+  for (auto& [id, load] : loads) load.moves = estimate.without(id);
+  return loads;
+}
+
+std::vector<std::string> drain_effects(const metadata::View& view, const NodeLoad& load) {
+  std::vector<std::string> effects{fmt::format("Partitions that get another leader: {}.", load.leads)};
+  add_move_effects(load, effects);
+  if (load.stranded > 0) {
+    effects.push_back(fmt::format("Replicas that {}, since no other node can take them: {}. A restart needs no drain.",
+                                  view.level() >= metadata::kDiskUseLevel ? "stay on the node" : "are dropped",
+                                  load.stranded));
+  }
+  return effects;
+}
+
+std::vector<std::string> removal_effects(const metadata::View& view, NodeId node, const NodeLoad& load) {
+  const auto nodes = std::views::values(view.nodes());
+  const auto left = std::ranges::count_if(nodes, [node](const metadata::NodeInfo& other) {
+    return other.id != node && other.state != metadata::NodeState::kRemoved;
+  });
+  std::vector<std::string> effects{
+      fmt::format("Nodes that are left: {}.{}", left, left < 3 ? " Then the cluster survives no failure." : "")};
+  const std::string& rack = view.find_node(node)->rack;
+  const auto shares_rack = [&](const metadata::NodeInfo& other) {
+    return other.id != node && other.state != metadata::NodeState::kRemoved && other.rack == rack;
+  };
+  if (!rack.empty() && std::ranges::none_of(nodes, shares_rack)) {
+    effects.push_back(
+        fmt::format("It is the last node of rack {}. It takes three racks to survive the loss of one.", rack));
+  }
+  if (load.last_replicas > 0) {
+    effects.push_back(
+        fmt::format("Segments with records that may be on no other running node: {}. Unless it is drained first, "
+                    "their partitions can lose records, and stop until `walrus-cli topic recover`.",
+                    load.last_replicas));
+  }
+  add_move_effects(load, effects);
+  if (load.stranded > 0) {
+    effects.push_back(
+        fmt::format("Segments that are left with fewer replicas than their topics want: {}.", load.stranded));
+  }
+  return effects;
 }
 
 io::Flow<Status> set_draining(Call call, NodeId node, bool draining) {
@@ -59,7 +133,7 @@ io::Flow<Status> remove_node(Call call, NodeId node, bool lose_data) {
     if (thin == 0) return command;
     return fail(ErrorCode::kRefused,
                 fmt::format("node {} holds {} segments that have fewer copies elsewhere than their topics want: drain "
-                            "it and wait until it holds nothing, or stop it first",
+                            "it and wait until it holds nothing that can move, or stop it first",
                             node, thin));
   };
   return change_cluster(std::move(call), access::Action::kAlterCluster, {}, plan);

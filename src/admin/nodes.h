@@ -5,8 +5,12 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <string>
+#include <vector>
 
 #include "admin/call.h"
+#include "metadata/state/nodes/disk_space.h"
 
 namespace walrus::admin {
 
@@ -16,11 +20,21 @@ struct NodeLoad {
   std::uint64_t replicas = 0;  ///< segments of which it is a replica or holder
   std::uint64_t records = 0;   ///< in its sealed segments
   std::uint64_t bytes = 0;     ///< of its sealed segments, as stored
+  std::uint64_t stranded = 0;  ///< replicas that have nowhere to go: all other nodes have one, and the topic wants more
+  std::uint64_t last_replicas = 0;  ///< of segments whose records may be nowhere else
+  std::optional<metadata::MoveEstimate::Moves> moves = {};
+
+  /// A drain has nothing left to move.
+  bool is_drained() const { return leads == 0 && replicas == stranded; }
 };
 
 std::map<NodeId, NodeLoad> node_loads(const metadata::View& view);
 
-/// A draining node gets no new segments, and its replicas are copied to other nodes.
+// What these changes would do to redundancy and disk space, in sentences for an operator.
+std::vector<std::string> drain_effects(const metadata::View& view, const NodeLoad& load);
+std::vector<std::string> removal_effects(const metadata::View& view, NodeId node, const NodeLoad& load);
+
+/// A draining node leads no new segments, and its replicas move to other nodes as far as there are any.
 io::Flow<Status> set_draining(Call call, NodeId node, bool draining);
 /// `lose_data`: even if the node has the only replica of some segments.
 io::Flow<Status> remove_node(Call call, NodeId node, bool lose_data);

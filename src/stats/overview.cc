@@ -192,6 +192,9 @@ Json node_rows(const metadata::View& view, const NodeMetrics& own, const Cluster
                     {"partitions_led", loads[id].leads},
                     {"replicas", loads[id].replicas},
                     {"sealed_bytes", loads[id].bytes},
+                    {"drained", node.draining && loads[id].is_drained()},
+                    {"drain_effects", admin::drain_effects(view, loads[id])},
+                    {"removal_effects", admin::removal_effects(view, id, loads[id])},
                     {"report", report != figures.reports.end() ? report_json(report->second) : Json()}});
   }
   return rows;

@@ -97,6 +97,8 @@ class FullDisks(NodeCase):
             with open(path, "wb") as file:
                 disk = os.fstatvfs(file.fileno())
                 os.posix_fallocate(file.fileno(), 0, disk.f_bavail * disk.f_frsize - (96 << 20))
+        until(lambda: "may have space for only 0 %" in self.cli(lost, "node", "drain", "4", "--dry-run"), "the preview warns")
+        until(lambda: "4 is lost, the other disks may lack the space" in self.try_cli(lost, "status").stdout, "status warns")
         lost.process.kill()
         until(lambda: self.try_cli(others[0], "status").stdout.count("to leave disk space for writers") == 3, "each node says so")
         client.ask("PUT kept 24")
