@@ -330,9 +330,9 @@ void both_holders_are_lost(Story& story) {
   const std::vector<NodeId> holders = story.open().replicas;
   for (const NodeId id : holders) story.cluster().wipe(id);
   for (const NodeId id : holders) story.restart(id);
-  story.until(
-      [&] { return std::ranges::all_of(holders, [&](NodeId id) { return story.cluster().node(id)->ready(); }); },
-      "the wiped nodes are back");
+  story.give_up_refused_disks(holders);
+  story.until([&] { return std::ranges::all_of(holders, [&](NodeId id) { return story.is_ready(id); }); },
+              "the wiped nodes are back");
   const auto nobody_has_it = [&] { return !metadata::end_can_be_found(*story.cluster().newest_view(), story.open()); };
   if (story.open().replicas == holders) {
     story.until(nobody_has_it, "the disks are known to be gone");

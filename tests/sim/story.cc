@@ -135,13 +135,31 @@ Status Story::execute(const metadata::Command& command, NodeId except) {
   return metadata::outcome_of(*applied);
 }
 
-void Story::remove(NodeId node) {
+namespace {
+
+metadata::Command removal_losing_data(NodeId node, const Uuid& disk) {
   metadata::Command command;
   command.mutable_set_node_state()->set_node_id(node.value());
-  command.mutable_set_node_state()->set_disk_id(metadata::uuid_bytes(cluster_.disk_id(node)));
+  command.mutable_set_node_state()->set_disk_id(metadata::uuid_bytes(disk));
   command.mutable_set_node_state()->set_state(static_cast<std::uint32_t>(metadata::NodeState::kRemoved));
   command.mutable_set_node_state()->set_lose_data(true);
-  const Status removed = execute(command, node);
+  return command;
+}
+
+}  // namespace
+
+void Story::give_up_refused_disks(const std::vector<NodeId>& wiped) {
+  run_for(10s);
+  if (cluster_.newest_view()->lost_segments() > 0) return fail("a disk with a last replica was replaced");
+  for (const NodeId node : wiped) {
+    if (is_ready(node)) continue;
+    const Status removed = execute(removal_losing_data(node, cluster_.newest_view()->find_node(node)->disk_id), node);
+    if (!removed) return fail("giving up a disk: " + removed.error().message());
+  }
+}
+
+void Story::remove(NodeId node) {
+  const Status removed = execute(removal_losing_data(node, cluster_.disk_id(node)), node);
   if (!removed) return fail("removing a node: " + removed.error().message());
   until([&] { return !cluster_.is_up(node); }, "the removed node ends");
   if (wrong_.empty()) cluster_.forget(node);

@@ -38,6 +38,7 @@ class Story {
   bool being_sealed() const { return open().state == metadata::SegmentState::kSealing; }
   /// A node that leads neither the open segment nor Raft, if there is one; else any running node.
   NodeId bystander() const;
+  bool is_ready(NodeId node) { return cluster_.node(node)->ready(); }
 
   // Waiting. The story fails if a condition does not come true within 20 virtual seconds.
   void run_for(io::Duration duration) { cluster_.world().run_for(duration); }
@@ -55,6 +56,8 @@ class Story {
   void resume(NodeId node) { cluster_.resume(node); }
   /// Takes the node out of the cluster, whatever replicas it has, and waits until its process has ended.
   void remove(NodeId node);
+  /// Of these wiped nodes, removes those whose new disks the cluster does not take in. Nothing may be lost before.
+  void give_up_refused_disks(const std::vector<NodeId>& wiped);
   /// Has a command of the metadata executed, through any node but `except`.
   Status execute(const metadata::Command& command, NodeId except = {});
   /// Registers the topic anew and puts `records` into it, through any node but `except`. Returns the partition's id.

@@ -104,6 +104,7 @@ void Joining::bootstrap_if_lowest_id() {
 
 void Joining::on_member(const std::string& address, const Uuid& cluster) {
   expected_by_cluster_ = true;
+  if (std::ranges::count(given_, address) > 0) return;
   warn_once(fmt::format("cluster {} looks for node {} here: to join that cluster, start this node with --join {}",
                         cluster, self_.node_id(), address));
 }

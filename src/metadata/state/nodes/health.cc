@@ -6,6 +6,7 @@
 
 #include "metadata.pb.h"
 #include "metadata/state/nodes/full_disks.h"
+#include "metadata/state/partitions/sealing.h"
 
 namespace walrus::metadata {
 namespace {
@@ -34,6 +35,10 @@ bool add_write_problem(const View& view, const PartitionInfo& partition, const s
   };
   const SegmentInfo& open = partition.last();
   const std::size_t up = count_replicas_up(view, open, unreachable);
+  if (up <= open.replicas.size() / 2 && !end_can_be_found(view, open)) {
+    return add("too many of the replicas have lost their disks",
+               "`walrus-cli topic recover <partition> --lose-data` goes on with the records that are left.");
+  }
   if (up <= open.replicas.size() / 2 || unreachable.contains(open.leader)) {
     return add("too few of the replicas are up", "Start the missing nodes.");
   }

@@ -103,8 +103,8 @@ Status check_dispensable(const Draft& draft, NodeId node) {
   if (needed == 0) return {};
   return fail(ErrorCode::kRefused,
               fmt::format("node {} is still needed for {} segments, one of them of topic {}: drain it first, and wait "
-                          "until it holds nothing",
-                          node, needed, first));
+                          "until it holds nothing{}",
+                          node, needed, first, draft.is_up(node) ? "" : ". If its disk is lost, add --lose-data"));
 }
 
 /// An empty directory may be a volume that is not mounted. So only an operator can give up the last replica of a
@@ -116,9 +116,9 @@ Status check_replaceable(const Draft& draft, const NodeInfo& node) {
     if (std::ranges::none_of(partition->segments.local(), depends_on_it)) continue;
     return fail(
         ErrorCode::kRefused,
-        fmt::format("node {0} has a new data directory, but its former one may have records that no other node has. "
-                    "Mount that volume, and start the node again. If it is lost, run `walrus-cli node remove {0} "
-                    "--lose-data`; this node then joins by itself",
+        fmt::format("node {0} has a new data directory, but its former one may have records that no running node has. "
+                    "Mount that volume, and start the node again. If it is lost, start all other nodes. If this one "
+                    "still does not join, run `walrus-cli node remove {0} --lose-data`",
                     node.id));
   }
   return {};
@@ -142,6 +142,10 @@ Status upsert_node(Draft& draft, Version index, const UpsertNode& command) {
   NodeInfo node;
   if (known != nullptr && known->disk_id == disk) {
     node = *known;
+    if (draft.level() >= kDiskUseLevel && node.peer_address != command.peer_address()) {
+      node.kafka_address.clear();  // until SetListener: if the node is a copy, these are its original's
+      node.listeners.clear();
+    }
   } else {
     node.incarnation = index;
     if (known != nullptr) {

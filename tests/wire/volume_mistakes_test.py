@@ -1,0 +1,98 @@
+"""A start without the volume can be undone, and a copy of a cluster leaves its original alone."""
+
+import shutil
+
+from node_case import NodeCase
+from nodes import Client, until
+
+PARTITIONS = "lone", "lone#1", "lone#2"
+
+
+class VolumeMistakes(NodeCase):
+    def setUp(self):
+        super().setUp()
+        self.nodes = self.start_cluster(3, "--shards", "1")
+        self.client = Client(self.nodes[:1])
+        self.client.ask("REGISTER lone replicas=1 partitions=3")
+        for partition in PARTITIONS:
+            self.client.ask(f"PUT {partition} 7")
+
+    def kill(self, node):
+        node.process.kill()
+        node.process.wait()
+
+    def start_on(self, node, folder):
+        self.kill(node)
+        node.folder = folder
+        self.launch(node, "--shards", "1", first=self.nodes[0])
+
+    def start_without_the_volume(self):
+        self.start_on(self.nodes[2], self.folder / "not mounted")
+        self.await_log(self.nodes[2], "Mount that volume")
+        self.assertIn("Check that its volume is mounted", self.try_cli(self.nodes[0], "status").stdout)
+
+    def test_the_right_volume_is_taken_back(self):
+        self.start_without_the_volume()
+        self.start_on(self.nodes[2], self.folder)
+        self.assertEqual([self.client.values(partition) for partition in PARTITIONS], 3 * [[7]])
+
+    def test_the_new_disk_joins_once_the_old_one_is_given_up(self):
+        self.start_without_the_volume()
+        self.assertIn("on no other running node", self.cli(self.nodes[0], "node", "remove", "3", "--dry-run"))
+        self.cli(self.nodes[0], "node", "remove", "3", "--lose-data")
+        self.nodes[2].wait_until_ready()
+
+    def test_a_copy_does_not_call_the_original_even_after_a_restart(self):
+        for node in self.nodes:
+            self.kill(node)
+            shutil.copytree(self.folder / f"node_{node.number}", self.folder / f"copy/node_{node.number}")
+        self.start_on(self.nodes[0], self.folder)  # alone, so that it would follow any leader
+        copies = [self.node(number) for number in (2, 3)]
+        for topic in "first", "second":
+            for copy in copies:
+                copy.folder = self.folder / "copy"
+                self.launch(copy, "--shards", "1", "--join", ",".join(f"127.0.0.1:{each.raft_port}" for each in copies))
+            Client(copies).ask(f"REGISTER {topic}")
+            for copy in copies:
+                self.await_log(copy, "since this node may be a copy")
+            self.assertNotIn(f":{self.nodes[0].port} ", self.try_cli(copies[0], "status").stdout)
+            for copy in copies:
+                self.kill(copy)
+        for node in self.nodes[1:]:
+            self.start_on(node, self.folder)
+        self.cli(self.nodes[0], "status", "--wait", "60")
+        self.assertEqual(self.nodes[0].metrics()["topics"], 1)
+
+    def test_a_node_that_moves_may_name_a_member_by_an_alias(self):
+        self.kill(self.nodes[2])
+        moved = self.launch(self.node(3), "--shards", "1", "--join", f"localhost:{self.nodes[0].raft_port}")
+        self.await_log(moved, "this node is no copy")
+        self.assertEqual([Client([moved]).values(partition) for partition in PARTITIONS], 3 * [[7]])
+        until(lambda: not (self.folder / "node_3/former_addresses").exists(), "the ban is deleted")
+
+    def test_without_join_only_the_directory_itself_may_move(self):
+        self.kill(self.nodes[2])
+        shutil.copytree(self.folder / "node_3", self.folder / "copy/node_3")
+        copy = self.node(3)
+        copy.folder = self.folder / "copy"
+        self.launch(copy, "--shards", "1")
+        self.await_log(copy, "since this node may be a copy")
+        self.assertNotIn(f":{copy.raft_port}", self.cli(self.nodes[0], "node", "list", "--json"))
+        self.kill(copy)
+        self.launch(self.node(3), "--shards", "1").wait_until_ready()
+
+
+class TwoOfFiveDown(NodeCase):
+    def test_a_replica_on_a_node_that_is_down_does_not_count(self):
+        nodes = self.start_cluster(5, "--shards", "1")
+        client = Client(nodes[:1])
+        client.ask("REGISTER wide partitions=20")
+        self.cli(nodes[0], "status", "--wait", "60")
+        for node in nodes[3:]:
+            node.process.kill()
+        until(lambda: sum(node["up"] for node in nodes[0].metrics()["nodes"]) == 3, "both are down")
+        nodes[3].folder = self.folder / "empty"
+        self.launch(nodes[3], "--shards", "1", first=nodes[0])
+        self.await_log(nodes[3], "Mount that volume")
+        self.launch(nodes[4], "--shards", "1", first=nodes[0])
+        self.cli(nodes[3], "status", "--wait", "60")
