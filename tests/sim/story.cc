@@ -126,7 +126,7 @@ void Story::restart(NodeId node) {
 Status Story::execute(const metadata::Command& command, NodeId except) {
   std::optional<Result<metadata::Applied>> applied;
   for (const NodeId id : cluster_.up()) {
-    if (id == except || applied) continue;
+    if (id == except || applied || !is_ready(id)) continue;
     cluster_.node(id)->metadata().client().propose(
         command, [&](Result<metadata::Applied> result) { applied = std::move(result); });
     cluster_.world().run_until([&] { return applied.has_value(); }, io::Duration(kTimeout));
