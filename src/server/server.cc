@@ -144,15 +144,23 @@ void Server::log_when_ready() {
   check_foreign_join();
 }
 
-void Server::serve_kafka_when_ready() {
-  const metadata::ViewPtr view = node_->view();
-  if (serves_kafka_ || view->level() < kKafkaLevel) return;
+namespace {
+
+bool may_serve_kafka(const metadata::View& view, const ThreadContext& context) {
+  if (view.level() < kKafkaLevel) return false;
   // Kafka's clients give up when their login is refused.
-  if (thread_context_->access_at_start.awaits_user && !view->access()) return;
+  if (context.access_at_start.awaits_user && !view.access()) return false;
   // Until a copy has marked the members that were not copied as down, it would send clients to the original.
-  for (const auto& [id, node] : view->nodes()) {
-    if (id != config_.node_id && view->is_up(id) && former_addresses_.is_banned(node.peer_address)) return;
-  }
+  return std::ranges::none_of(std::views::values(view.nodes()), [&](const metadata::NodeInfo& node) {
+    return node.id != context.config.node_id && view.is_up(node.id) &&
+           context.former_addresses.is_banned(node.peer_address);
+  });
+}
+
+}  // namespace
+
+void Server::serve_kafka_when_ready() {
+  if (serves_kafka_ || !may_serve_kafka(*node_->view(), *thread_context_)) return;
   serves_kafka_ = true;
   for (const auto& port : kafka_ports_) port->start();
   for (const KafkaListener& listener : kafka_listeners_) {
