@@ -14,7 +14,11 @@
 
 #include "base/checksummed_text.h"
 #include "base/crc32c.h"
+#include "base/limits.h"
 #include "base/log.h"
+#include "metadata.pb.h"
+#include "metadata/state/uuid_bytes.h"
+#include "node/node_table.h"
 
 namespace walrus::server {
 namespace {
@@ -57,6 +61,10 @@ std::uint64_t location_of(io::Disk& disk, const std::string& directory) {
                             std::filesystem::canonical(directory, ignored).string(), status.st_ino));
 }
 
+bool is_left_out(const metadata::NodeInfo& member, const net::FormerAddresses& former) {
+  return member.state != metadata::NodeState::kRemoved && former.is_banned(member.peer_address);
+}
+
 /// `left` are the addresses to ban besides the saved ones.
 Status ban_addresses(io::Disk& disk, const Config& config, Addresses left, net::FormerAddresses& former) {
   const std::string path = config.node_directory() + "/former_addresses";
@@ -92,6 +100,39 @@ Status guard_original(io::Disk& disk, const Config& config, const std::string& o
   const Status saved = disk.replace_file(path, number_file("location", here));  // a node starts on a full disk too
   if (!saved) log::warn("cannot note where the data directory is: {}", saved.error().message());
   return {};
+}
+
+bool withdraw_former_listeners(metadata::MetadataClient& metadata, NodeId self, const net::FormerAddresses& former) {
+  const metadata::ViewPtr view = metadata.view();
+  bool done = true;
+  for (const auto& [id, node] : view->nodes()) {
+    if (id == self || !is_left_out(node, former) || (node.kafka_address.empty() && node.listeners.empty())) continue;
+    done = false;
+    if (view->is_up(id)) continue;
+    metadata::Command command;
+    metadata::SetListener& kept = *command.mutable_set_listener();
+    kept.set_node_id(id.value());
+    kept.set_disk_id(metadata::uuid_bytes(node.disk_id));
+    kept.set_rack(node.rack);
+    if (node.metadata_bytes != limits::kMetadataBytes) kept.set_metadata_bytes(node.metadata_bytes);
+    metadata.propose(std::move(command), [](const auto&) {});  // the next call repeats a failed one
+  }
+  return done;
+}
+
+Status check_caller(const metadata::View& view, const net::FormerAddresses& former, NodeId node, const Uuid& disk_id,
+                    std::uint32_t level) {
+  Status known = node::check_against_node_table(view, node, disk_id, level);
+  const bool is_new = known ? view.find_node(node) == nullptr : known.error().code == ErrorCode::kUnavailable;
+  if (!is_new) return known;
+  for (const auto& [id, member] : view.nodes()) {
+    if (id == node || !is_left_out(member, former)) continue;
+    return fail(ErrorCode::kRefused,
+                fmt::format("this cluster was copied or moved without node {0}, which a new node would call at {1}. "
+                            "Start node {0} at its new address, or remove it from this cluster",
+                            id, member.peer_address));
+  }
+  return known;
 }
 
 }  // namespace walrus::server

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "server/copy_guard.h"
 #include "server/early_signal.h"
 #include "server/listen_host.h"
 #include "server/process_limits.h"
@@ -146,21 +147,18 @@ void Server::log_when_ready() {
 
 namespace {
 
-bool may_serve_kafka(const metadata::View& view, const ThreadContext& context) {
+/// True once Kafka clients may connect.
+bool prepare_for_kafka(const metadata::View& view, const ThreadContext& context) {
   if (view.level() < kKafkaLevel) return false;
   // Kafka's clients give up when their login is refused.
   if (context.access_at_start.awaits_user && !view.access()) return false;
-  // Until a copy has marked the members that were not copied as down, it would send clients to the original.
-  return std::ranges::none_of(std::views::values(view.nodes()), [&](const metadata::NodeInfo& node) {
-    return node.id != context.config.node_id && view.is_up(node.id) &&
-           context.former_addresses.is_banned(node.peer_address);
-  });
+  return withdraw_former_listeners(context.node.metadata().client(), context.config.node_id, context.former_addresses);
 }
 
 }  // namespace
 
 void Server::serve_kafka_when_ready() {
-  if (serves_kafka_ || !may_serve_kafka(*node_->view(), *thread_context_)) return;
+  if (serves_kafka_ || !prepare_for_kafka(*node_->view(), *thread_context_)) return;
   serves_kafka_ = true;
   for (const auto& port : kafka_ports_) port->start();
   for (const KafkaListener& listener : kafka_listeners_) {

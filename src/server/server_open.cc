@@ -177,7 +177,7 @@ void Server::open_ports() {
       loop_, std::move(peer_port_), std::move(self), *transport_, std::move(transports),
       net::PeerAcceptorOptions{.identity_check =
                                    [this](NodeId node, const Uuid& disk_id, std::uint32_t level) {
-                                     return node::check_against_node_table(*node_->view(), node, disk_id, level);
+                                     return check_caller(*node_->view(), former_addresses_, node, disk_id, level);
                                    },
                                .on_member_calls =
                                    [this](const net::PeerIdentity& member) {
