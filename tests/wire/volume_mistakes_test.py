@@ -1,8 +1,10 @@
 """A start without the volume can be undone, and a copy of a cluster leaves its original alone."""
 
 import shutil
+import socket
+import struct
 
-from node_case import NodeCase
+from node_case import WALRUSD, NodeCase
 from nodes import Client, until
 
 PARTITIONS = "lone", "lone#1", "lone#2"
@@ -62,6 +64,37 @@ class VolumeMistakes(NodeCase):
             self.start_on(node, self.folder)
         self.cli(self.nodes[0], "status", "--wait", "60")
         self.assertEqual(self.nodes[0].metrics()["topics"], 1)
+
+    def test_a_partial_copy_leads_no_client_and_no_new_node_to_the_original(self):
+        for node in self.nodes:
+            self.kill(node)
+        copies = [self.node(number) for number in (1, 2)]
+        for copy in copies:
+            self.launch(copy, "--shards", "1", "--join", ",".join(f"127.0.0.1:{each.raft_port}" for each in copies))
+        self.await_log(copies[0], "Kafka clients can connect")
+        with socket.create_connection(("127.0.0.1", copies[0].kafka_port), 30) as kafka, kafka.makefile("rb") as replies:
+            kafka.sendall(struct.pack(">ihhihi", 14, 3, 1, 1, 0, 0))  # Metadata v1, without topics
+            brokers = replies.read(int.from_bytes(replies.read(4)))
+        self.assertIn(b"127.0.0.1" + copies[0].kafka_port.to_bytes(4), brokers)
+        for node in self.nodes:
+            self.assertNotIn(b"127.0.0.1" + node.kafka_port.to_bytes(4), brokers)
+        added = self.launch(self.node(4), "--shards", "1", first=copies[0])
+        self.await_log(added, "without node 3")
+        self.cli(copies[0], "node", "remove", "3", "--lose-data")
+        added.wait_until_ready()
+
+    def test_a_replaced_disk_is_refused_when_all_nodes_start_together(self):
+        self.start_without_the_volume()
+        self.cli(self.nodes[0], "node", "remove", "3", "--lose-data")
+        self.nodes[2].wait_until_ready()
+        for node in self.nodes:
+            self.kill(node)
+        self.nodes[2].folder = self.folder
+        self.nodes[2].start(WALRUSD, self.nodes[0])
+        self.addCleanup(self.kill, self.nodes[2])
+        for node in self.nodes[:2]:
+            self.launch(node, "--shards", "1", "--restart-wait-s", "2", first=self.nodes[0])
+        self.assertEqual(self.nodes[2].process.wait(60), 4)
 
     def test_a_node_that_moves_may_name_a_member_by_an_alias(self):
         self.kill(self.nodes[2])

@@ -78,6 +78,16 @@ bool PeerTransport::replying() const {
 
 void PeerTransport::set_address(NodeId node, const std::string& host_port) {
   if (stopped_) return;
+  // A replaced disk may have connected before this node had metadata. Its next attempt tells it why it is refused.
+  std::erase_if(inbound_, [&](const std::shared_ptr<Inbound>& inbound) {
+    const PeerIdentity& caller = inbound->introduction.identity;
+    if (caller.node_id != node || !context_.identity_check) return false;
+    const Status known = context_.identity_check(node, caller.disk_id, caller.metadata_level);
+    if (known || known.error().code != ErrorCode::kIdentityRefused) return false;
+    inbound->connection->close();
+    context_.loop.post([inbound] { inbound->closed(); });
+    return true;
+  });
   auto& link = links_[node];
   if (link) {
     link->set_address(host_port);
@@ -148,8 +158,9 @@ void PeerTransport::adopt(AcceptedSocket socket, PeerIntroduction introduction,
     closed();
     return;
   }
-  if (context_.former != nullptr && !introduction.guest())
+  if (context_.former != nullptr && !introduction.guest()) {
     context_.former->note_caller(introduction.identity.peer_address);
+  }
   auto inbound = std::make_shared<Inbound>();
   inbound->introduction = std::move(introduction);
   inbound->closed = std::move(closed);
