@@ -35,7 +35,8 @@ struct RecoveryAttempt {
 void warn_of_failure(const metadata::PartitionInfo& partition, std::uint64_t attempts, const Error& error) {
   if (!std::has_single_bit(attempts)) return;
   log::warn("topic {} segment {}: its end is not found yet, attempt {}: {}", partition.name, partition.last().id,
-            attempts, error.message());
+            attempts,
+            error.code == ErrorCode::kPoisoned ? "this node's replica is unusable: " + error.detail : error.message());
 }
 
 }  // namespace

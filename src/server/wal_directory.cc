@@ -214,8 +214,9 @@ class Placement {
       return fail(
           ErrorCode::kIdentityRefused,
           fmt::format("{0} has write-ahead logs from an earlier time, or of another copy of the data directory. "
-                      "Give an empty --wal-dir, or delete {0} if no copy needs it",
-                      root));
+                      "Give an empty --wal-dir, or delete {0} if no copy needs it. Keep the current logs, which "
+                      "{1}/shard_*/wal leads to",
+                      root, node_));
     }
     for (const std::uint64_t shard : logs) {
       if (shards_.contains(shard)) WALRUS_TRY(root_.check_log(place_of(shard), shard));

@@ -11,6 +11,9 @@
 namespace walrus::metadata {
 namespace {
 
+constexpr std::string_view kRecoverAdvice =
+    "`walrus-cli topic recover <partition> --lose-data` goes on with the records that are left.";
+
 std::size_t count_replicas_up(const View& view, const SegmentInfo& segment, const std::set<NodeId>& unreachable = {}) {
   return static_cast<std::size_t>(std::ranges::count_if(segment.replicas, [&](NodeId node) {
     return view.is_up(node) && !unreachable.contains(node) && (segment.sealed() || view.original(segment, node));
@@ -36,8 +39,7 @@ bool add_write_problem(const View& view, const PartitionInfo& partition, const s
   const SegmentInfo& open = partition.last();
   const std::size_t up = count_replicas_up(view, open, unreachable);
   if (up <= open.replicas.size() / 2 && !end_can_be_found(view, open)) {
-    return add("too many of the replicas have lost their disks",
-               "`walrus-cli topic recover <partition> --lose-data` goes on with the records that are left.");
+    return add("too many of the replicas have lost their disks", kRecoverAdvice);
   }
   if (up <= open.replicas.size() / 2 || unreachable.contains(open.leader)) {
     return add("too few of the replicas are up", "Start the missing nodes.");
@@ -49,10 +51,14 @@ bool add_write_problem(const View& view, const PartitionInfo& partition, const s
   return add("too few of the replicas have disk space", kFullDiskAdvice);
 }
 
-void add_read_problem(const PartitionInfo& partition, const SegmentInfo& segment, Problems& problems) {
+void add_read_problem(const View& view, const PartitionInfo& partition, const SegmentInfo& segment,
+                      Problems& problems) {
+  const auto is_gone = [&](NodeId node) { return disk_is_gone(view, segment, node); };
   if (segment.lost()) {
     problems.add(ProblemKind::kUnreadable, partition.name, "no node has one of the segments any more",
                  "`walrus-cli topic describe` shows which. Trim the partition past it.");
+  } else if (!segment.sealed() && std::ranges::all_of(segment.replicas, is_gone)) {
+    problems.add(ProblemKind::kUnreadable, partition.name, "all disks with the open segment are lost", kRecoverAdvice);
   } else {
     problems.add(ProblemKind::kUnreadable, partition.name, "no node that holds one of the segments is up",
                  "Start the missing nodes.");
@@ -135,7 +141,7 @@ void PartitionHealth::add(const View& view, const PartitionInfo& partition, cons
     if (!segment.lost()) missing_bytes += missing * segment.bytes;
   }
   if (lacks_replicas) ++under_replicated;
-  if (unreadable != nullptr) add_read_problem(partition, *unreadable, problems);
+  if (unreadable != nullptr) add_read_problem(view, partition, *unreadable, problems);
   groups_behind += count_groups_behind(view, partition);
 }
 
