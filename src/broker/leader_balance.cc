@@ -74,8 +74,10 @@ std::vector<metadata::LeaderMove> LeaderBalance::moves(const metadata::View& vie
   std::erase_if(planned_, [&](const metadata::LeaderMove& move) {
     if (moves.size() == kMovedAtATime) return false;
     const metadata::PartitionPtr now = view.find_partition(move.partition->id);
-    if (!now || now->last().epoch != move.partition->last().epoch || now->last().state != metadata::SegmentState::kOpen)
+    if (!now || now->last().epoch != move.partition->last().epoch ||
+        now->last().state != metadata::SegmentState::kOpen) {
       return true;
+    }
     moves.push_back({now, move.to});
     return false;
   });

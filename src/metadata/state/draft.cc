@@ -36,8 +36,9 @@ void Draft::count_open_segment(const PartitionInfo* before, const PartitionInfo*
   };
   const SegmentInfo* const ended = open_of(before);
   const SegmentInfo* const begun = open_of(after);
-  if (ended != nullptr && begun != nullptr && ended->leader == begun->leader && ended->replicas == begun->replicas)
+  if (ended != nullptr && begun != nullptr && ended->leader == begun->leader && ended->replicas == begun->replicas) {
     return;
+  }
   if (ended != nullptr) {
     --for_writing(segments_led_)[ended->leader];
     for (const NodeId replica : ended->replicas) --for_writing(open_replicas_)[replica];
