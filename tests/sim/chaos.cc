@@ -86,11 +86,12 @@ class Chaos {
   std::string run_with_faults() {
     for (const auto& workload : run_.workloads) workload->start();
     cluster_.network().set_late(kLateShare, io::Duration(kLatest));
-    // A restarted replica believes the first message of its leader, so that must not be one from before the restart.
+    // A restarted replica or Raft member believes the first message of its leader. No real connection repeats one from
+    // before the restart.
     const bool loses_writes = std::ranges::count(options_.workloads, "lost-writes") > 0;
     cluster_.network().set_replays(kReplayed, io::Duration(kLatest), [loses_writes](const io::Message& message) {
-      return bears_replay(message) &&
-             !(loses_writes && (message.type == peer::REPLICATE || message.type == peer::BUNDLE));
+      return bears_replay(message) && !(loses_writes && (message.type == peer::REPLICATE ||
+                                                         message.type == peer::BUNDLE || message.type == peer::RAFT));
     });
     nemesis_.emplace(cluster_, faults_of(options_), [this](const std::string& fault) { tell(fault); });
     std::string wrong;
