@@ -55,6 +55,21 @@ node::Options node_options(const Config& config, io::Disk& disk, const Uuid& dis
           .evict_above_percent = config.evict_above_percent};
 }
 
+metadata::MetadataServiceOptions metadata_options(const Config& config, const std::string& peer_address,
+                                                  const std::string& client_address,
+                                                  const std::vector<KafkaListener>& listeners) {
+  return {.peer_address = peer_address,
+          .client_address = client_address,
+          .kafka_address = listeners.empty() ? "" : listeners.front().advertised,
+          .listeners = named_addresses(listeners),
+          .rack = config.rack,
+          .join = config.join,
+          .election_timeout = config.election_timeout,
+          .heartbeat = config.election_timeout / 10,
+          .known_level = config.max_metadata_level,
+          .metadata_bytes = config.metadata_bytes};
+}
+
 backup::Options backup_options(const Config& config) {
   return {.self = config.node_id,
           .location = config.bucket.location,

@@ -1,10 +1,12 @@
 // Turns the configuration of walrusd into the options of its node.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "backup/service/context.h"
 #include "io/file.h"
+#include "metadata/service/metadata_service.h"
 #include "node/options.h"
 #include "server/config.h"
 #include "server/kafka_listeners.h"
@@ -13,6 +15,9 @@ namespace walrus::server {
 
 node::Options node_options(const Config& config, io::Disk& disk, const Uuid& disk_id,
                            const std::vector<KafkaListener>& listeners);
+metadata::MetadataServiceOptions metadata_options(const Config& config, const std::string& peer_address,
+                                                  const std::string& client_address,
+                                                  const std::vector<KafkaListener>& listeners);
 backup::Options backup_options(const Config& config);
 
 }  // namespace walrus::server

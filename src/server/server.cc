@@ -12,6 +12,7 @@
 #include "server/copy_guard.h"
 #include "server/early_signal.h"
 #include "server/listen_host.h"
+#include "server/probes.h"
 #include "server/process_limits.h"
 #include "server/restore_node.h"
 #include "server/setting.h"
@@ -189,15 +190,7 @@ void Server::remind_until_ready() {
 }
 
 std::string Server::fault(http::Probe probe) const {
-  if (probe != http::Probe::kHealth && stop_.in_flight()) return "it is stopping";
-  if (!node_->metadata().ready() || !node_->metadata().status().leader_id) return "no Raft leader known";
-  const std::int64_t expires = security_->certificates().expires();
-  if (expires != 0 && expires < loop_.wall_ms() / 1000) return "its certificate has expired";
-  if (probe == http::Probe::kCaughtUp && !(catch_up_ && catch_up_->done())) return "its replicas are catching up";
-  if (probe == http::Probe::kCaughtUp && security_->awaits_keys()) return "it has no keys of an identity provider yet";
-  if (probe != http::Probe::kHealth) return {};  // a degraded node still passes requests on
-  const metadata::NodeInfo* self = node_->view()->find_node(config_.node_id);
-  return self != nullptr ? std::string(metadata::reason_of(self->degradation)) : std::string();
+  return probe_failure(probe, {*node_, *security_, stop_.in_flight(), catch_up_ && catch_up_->done(), loop_.wall_ms()});
 }
 
 // Stopping.

@@ -67,7 +67,6 @@ class Server {
   Status open_shards();
   void open_ports();
   void open_admin_loop();
-  access::AtStart access_at_start(const metadata::View* stored) const;
 
   void on_cluster_id(const Uuid& cluster_id);
   /// Any thread.

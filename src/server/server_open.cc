@@ -28,6 +28,15 @@ ExitCode exit_code_of(const Error& error) {
   }
 }
 
+/// A node without users whose configuration names an administrator denies access until that user is created. So does
+/// a node whose users cannot be read.
+access::AtStart access_at_start(const Config& config, const NodeSecurity& security, const metadata::View* stored) {
+  return {.stored = stored != nullptr ? stored->access() : std::make_shared<const metadata::Access>(),
+          .awaits_user = stored != nullptr && security.first_user() && stored->partition_count() == 0,
+          .requires_login = config.require_login,
+          .is_damaged = stored == nullptr};
+}
+
 }  // namespace
 
 std::expected<std::unique_ptr<Server>, StartFailure> Server::open(const Config& config) {
@@ -73,15 +82,6 @@ Status Server::bind_ports() {
   return {};
 }
 
-/// A node without users whose configuration names an administrator denies access until that user is created. So does
-/// a node whose users cannot be read.
-access::AtStart Server::access_at_start(const metadata::View* stored) const {
-  return {.stored = stored != nullptr ? stored->access() : std::make_shared<const metadata::Access>(),
-          .awaits_user = stored != nullptr && security_->first_user() && stored->partition_count() == 0,
-          .requires_login = config_.require_login,
-          .is_damaged = stored == nullptr};
-}
-
 Status Server::open_node() {
   const net::PeerIdentity self{.cluster_id = identity_.cluster_id,
                                .node_id = config_.node_id,
@@ -99,20 +99,9 @@ Status Server::open_node() {
                                 .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); },
                                 .tls = security_->certificates().calls_nodes(),
                                 .former = &former_addresses_});
-  metadata::MetadataServiceOptions options{
-      .peer_address = peer_address_,
-      .client_address = client_address_,
-      .kafka_address = kafka_listeners_.empty() ? "" : kafka_listeners_.front().advertised,
-      .listeners = named_addresses(kafka_listeners_),
-      .rack = config_.rack,
-      .join = config_.join,
-      .election_timeout = config_.election_timeout,
-      .heartbeat = config_.election_timeout / 10,
-      .known_level = config_.max_metadata_level,
-      .metadata_bytes = config_.metadata_bytes,
-      .on_cluster_id = [this](const Uuid& cluster_id) { on_cluster_id(cluster_id); },
-      .on_refused = [this](const Error& reason) { exit_refused(reason.detail); },
-  };
+  auto options = metadata_options(config_, peer_address_, client_address_, kafka_listeners_);
+  options.on_cluster_id = [this](const Uuid& cluster_id) { on_cluster_id(cluster_id); };
+  options.on_refused = [this](const Error& reason) { exit_refused(reason.detail); };
   if (!identity_.cluster_id.is_nil()) options.cluster_id = identity_.cluster_id;
   WALRUS_ASSIGN(node_, node::Node::open(node_options(config_, disk_, identity_.disk_id, kafka_listeners_), loop_, disk_,
                                         *transport_, std::move(options)));
@@ -132,7 +121,7 @@ Status Server::open_node() {
       .node = *node_,
       .connections = connections_,
       .security = *security_,
-      .access_at_start = access_at_start(stored),
+      .access_at_start = access_at_start(config_, *security_, stored),
       .metrics = metrics,
       .stats = [this](access::Caller client, auto done) { admin_->overview(std::move(client), std::move(done)); },
       .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); }});
