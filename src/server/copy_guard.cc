@@ -8,7 +8,6 @@
 #include <filesystem>
 #include <optional>
 #include <set>
-#include <sstream>
 #include <system_error>
 #include <utility>
 
@@ -26,9 +25,8 @@ namespace {
 using Addresses = std::set<std::string>;
 
 Result<Addresses> read_former_addresses(io::Disk& disk, const std::string& path) {
-  Addresses addresses;
   WALRUS_ASSIGN(const bool exists, disk.exists(path));
-  if (!exists) return addresses;
+  if (!exists) return Addresses();
   WALRUS_ASSIGN(const std::string file, disk.read_file(path));
   const auto text = without_checksum(file);
   if (!text) {
@@ -36,9 +34,12 @@ Result<Addresses> read_former_addresses(io::Disk& disk, const std::string& path)
         ErrorCode::kCorrupt,
         path + " is damaged. It keeps a copy of a cluster from calling the original: delete it if there is none");
   }
-  std::istringstream lines{std::string(*text)};
-  for (std::string address; lines >> address;) addresses.insert(address);
-  return addresses;
+  return net::parse_addresses(*text);
+}
+
+Status save_former_addresses(io::Disk& disk, const std::string& path, const Addresses& banned) {
+  if (banned.empty()) return disk.remove(path);
+  return disk.replace_file(path, with_checksum(fmt::format("{}\n", fmt::join(banned, "\n"))));
 }
 
 /// Empty unless this node has another address now.
@@ -66,7 +67,8 @@ bool is_left_out(const metadata::NodeInfo& member, const net::FormerAddresses& f
 }
 
 /// `left` are the addresses to ban besides the saved ones.
-Status ban_addresses(io::Disk& disk, const Config& config, Addresses left, net::FormerAddresses& former) {
+Status ban_addresses(io::Disk& disk, const Config& config, const std::string& own_address, Addresses left,
+                     net::FormerAddresses& former) {
   const std::string path = config.node_directory() + "/former_addresses";
   WALRUS_ASSIGN(const Addresses saved, read_former_addresses(disk, path));
   const auto joins_any = [&](const Addresses& addresses) {
@@ -74,13 +76,18 @@ Status ban_addresses(io::Disk& disk, const Config& config, Addresses left, net::
   };
   Addresses banned = joins_any(saved) ? Addresses() : saved;
   if (!joins_any(left)) banned.merge(left);
-  if (banned.empty()) return saved.empty() ? Status() : disk.remove(path);
-  if (banned != saved) WALRUS_TRY(disk.replace_file(path, with_checksum(fmt::format("{}\n", fmt::join(banned, "\n")))));
+  if (banned != saved) WALRUS_TRY(save_former_addresses(disk, path, banned));
+  if (banned.empty()) return {};
   log::info("this node has moved or was copied, so it does not call the former addresses {}", fmt::join(banned, ", "));
-  former.ban(std::move(banned), [&disk, path] {
-    log::info("a member has called from a former address, so this node is no copy");
-    if (const Status removed = disk.remove(path); !removed) log::warn("{}", removed.error().message());
-  });
+  const auto on_change = [&disk, path](const Addresses& now) {
+    if (now.empty()) {
+      log::info("a member has called from a former address, so this node is no copy");
+    } else {
+      log::info("the former addresses that this node does not call are now {}", fmt::join(now, ", "));
+    }
+    if (const Status done = save_former_addresses(disk, path, now); !done) log::warn("{}", done.error().message());
+  };
+  former.ban(std::move(banned), own_address, {config.join.begin(), config.join.end()}, on_change);
   return {};
 }
 
@@ -95,7 +102,7 @@ Status guard_original(io::Disk& disk, const Config& config, const std::string& o
   if (stored != nullptr && (!config.join.empty() || before.value_or(here) != here)) {
     left = addresses_before_move(*stored, config.node_id, own_address);
   }
-  WALRUS_TRY(ban_addresses(disk, config, std::move(left), former));
+  WALRUS_TRY(ban_addresses(disk, config, own_address, std::move(left), former));
   if (before == here) return {};
   const Status saved = disk.replace_file(path, number_file("location", here));  // a node starts on a full disk too
   if (!saved) log::warn("cannot note where the data directory is: {}", saved.error().message());

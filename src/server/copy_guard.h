@@ -2,7 +2,8 @@
 //
 // A node that starts at a new address, with only new addresses in --join, does not call the addresses in its metadata.
 // Nor does one without --join whose directory is not where it was at its last start. The file `former_addresses` keeps
-// that so over restarts. It ends when --join names one of those addresses, or when a member calls from one.
+// that so over restarts. It ends when --join names one of those addresses, or when a member calls from one. Nodes with
+// such a ban tell each other their addresses.
 #pragma once
 
 #include <cstdint>

@@ -2,32 +2,51 @@
 // (server/copy_guard.h). Any thread, once ban() has returned.
 #pragma once
 
-#include <atomic>
+#include <cstddef>
 #include <functional>
+#include <mutex>
 #include <set>
 #include <string>
-#include <utility>
+#include <string_view>
 
 namespace walrus::net {
 
 class FormerAddresses {
  public:
-  /// `on_lifted` runs at most once, on any thread.
-  void ban(std::set<std::string> addresses, std::function<void()> on_lifted) {
-    addresses_ = std::move(addresses);
-    on_lifted_ = std::move(on_lifted);
-  }
-  bool is_banned(const std::string& address) const { return !lifted_ && addresses_.contains(address); }
+  using Addresses = std::set<std::string>;
+  /// Gets the banned addresses after each change; none: the ban is lifted. Any thread, but one call at a time.
+  using OnChange = std::function<void(const Addresses&)>;
 
-  /// An original never calls its copy. So a caller at a former address shows that this node has only moved.
-  void note_caller(const std::string& address) {
-    if (is_banned(address) && !lifted_.exchange(true)) on_lifted_();
-  }
+  /// `joined` are the addresses of --join.
+  void ban(Addresses banned, std::string own_address, Addresses joined, OnChange on_change);
+  bool is_banned(const std::string& address) const;
+
+  /// An original never calls its copy. So a member at a former address shows that this node has only moved.
+  void note_member(const std::string& address);
+  /// A node that asks to join frees only its own address.
+  void note_guest(const std::string& address);
+
+  /// Grows with each change of text(); 0 if there never was a ban.
+  std::size_t version() const;
+  /// One line for each banned address, and one with a `+` in front for each that a guest has freed.
+  std::string text() const;
+  /// Adds the text() of another node, whose snapshot may be newer. A node without a ban is no copy, and ignores it.
+  void adopt(std::string_view text);
 
  private:
-  std::set<std::string> addresses_;
-  std::function<void()> on_lifted_;
-  std::atomic<bool> lifted_ = false;
+  /// REQUIRES: the lock is held. False if the address was not banned.
+  bool free_address(const std::string& address);
+
+  mutable std::mutex mutex_;
+  Addresses banned_;
+  std::string own_address_;
+  Addresses joined_;
+  Addresses freed_;
+  std::size_t version_ = 0;
+  OnChange on_change_;
 };
+
+/// The words of `text`, up to the limit of a ban.
+FormerAddresses::Addresses parse_addresses(std::string_view text);
 
 }  // namespace walrus::net

@@ -57,12 +57,7 @@ void PeerLink::call(io::Message message, io::Duration timeout, io::Reply reply) 
 }
 
 Status PeerLink::dispatch(std::uint64_t call_id, io::Message message) {
-  if (state_ == State::kReady) {
-    const auto kind = call_id == 0 ? PeerFrameKind::kOneWay : PeerFrameKind::kCall;
-    const Status sent = connection_->send(kind, call_id, std::move(message));
-    if (!sent) return fail(ErrorCode::kUnavailable, sent.error().message());
-    return {};
-  }
+  if (state_ == State::kReady) return write(call_id, std::move(message));
   if (state_ == State::kIdle) {
     if (context_.loop.now() < retry_at_) return fail(ErrorCode::kUnavailable, last_failure_);
     connect();
@@ -73,6 +68,26 @@ Status PeerLink::dispatch(std::uint64_t call_id, io::Message message) {
   }
   waiting_bytes_ += size;
   waiting_.push_back({call_id, std::move(message)});
+  return {};
+}
+
+Status PeerLink::write(std::uint64_t call_id, io::Message message) {
+  Status sent = context_.channel == io::Channel::kNode ? share_former_addresses() : Status();
+  const auto kind = call_id == 0 ? PeerFrameKind::kOneWay : PeerFrameKind::kCall;
+  if (sent) sent = connection_->send(kind, call_id, std::move(message));
+  if (!sent) return fail(ErrorCode::kUnavailable, sent.error().message());
+  return {};
+}
+
+/// Another copy must ban an address before it can learn it from this node's metadata.
+Status PeerLink::share_former_addresses() {
+  const std::size_t version = context_.former == nullptr || node_ == NodeId() ? 0 : context_.former->version();
+  if (version == shared_version_) return {};
+  // A call, which older nodes refuse cleanly. Nothing waits for its reply.
+  WALRUS_TRY(
+      connection_->send(PeerFrameKind::kCall, next_call_++,
+                        {.type = peer::FORMER_ADDRESSES, .body = SharedBytes::copy_of(context_.former->text())}));
+  shared_version_ = version;
   return {};
 }
 
@@ -218,12 +233,10 @@ void PeerLink::on_ready() {
   failing_since_.reset();
   if (std::exchange(logged_at_, std::nullopt)) log::info("node {} at {} is reached again", node_, address_);
   waiting_bytes_ = 0;
+  shared_version_ = 0;
   for (Waiting& waiting : std::exchange(waiting_, {})) {
-    const auto kind = waiting.call_id == 0 ? PeerFrameKind::kOneWay : PeerFrameKind::kCall;
-    const Status sent = connection_->send(kind, waiting.call_id, std::move(waiting.message));
-    if (!sent && waiting.call_id != 0) {
-      finish(waiting.call_id, fail(ErrorCode::kUnavailable, sent.error().message()));
-    }
+    const Status sent = write(waiting.call_id, std::move(waiting.message));
+    if (!sent && waiting.call_id != 0) finish(waiting.call_id, fail(sent.error()));
   }
 }
 

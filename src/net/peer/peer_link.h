@@ -85,6 +85,9 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
 
   /// Queues or sends; an error means that the message will not be sent, for certain.
   Status dispatch(std::uint64_t call_id, io::Message message);
+  /// REQUIRES: kReady.
+  Status write(std::uint64_t call_id, io::Message message);
+  Status share_former_addresses();
   void connect();
   using Endpoints = NameLookup::Endpoints;
   void connect_to(const Endpoints& endpoints, bool with_tls);
@@ -116,6 +119,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::string last_failure_;
   std::optional<io::TimePoint> failing_since_;
   std::optional<io::TimePoint> logged_at_;  // when the current run of failures was last logged
+  std::size_t shared_version_ = 0;          // of the former addresses that were sent on this connection
 
   std::deque<Waiting> waiting_;
   std::size_t waiting_bytes_ = 0;

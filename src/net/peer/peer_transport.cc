@@ -158,8 +158,10 @@ void PeerTransport::adopt(AcceptedSocket socket, PeerIntroduction introduction,
     closed();
     return;
   }
-  if (context_.former != nullptr && !introduction.guest()) {
-    context_.former->note_caller(introduction.identity.peer_address);
+  if (context_.former != nullptr && introduction.guest()) {
+    context_.former->note_guest(introduction.identity.peer_address);
+  } else if (context_.former != nullptr) {
+    context_.former->note_member(introduction.identity.peer_address);
   }
   auto inbound = std::make_shared<Inbound>();
   inbound->introduction = std::move(introduction);
@@ -202,7 +204,10 @@ void PeerTransport::on_message(const std::shared_ptr<Inbound>& inbound, PeerFram
     if (reply) reply(fail(ErrorCode::kIdentityRefused, "a node must join before it may ask for anything else"));
     return;
   }
-  if (handler_) {
+  if (message.type == peer::FORMER_ADDRESSES) {
+    if (context_.former != nullptr) context_.former->adopt(message.body.view());
+    if (reply) reply(io::Message{.type = peer::FORMER_ADDRESSES});
+  } else if (handler_) {
     handler_(inbound->introduction.identity.node_id, std::move(message), std::move(reply));
   } else if (reply) {
     reply(fail(ErrorCode::kUnavailable, "the node is starting"));
