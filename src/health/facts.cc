@@ -128,6 +128,7 @@ std::optional<NodeFacts> parse_facts(std::string_view text) {
   NodeFacts node{.id = metrics["node_id"].node(),
                  .version = metrics["version"].text(),
                  .known_level = metrics["known_metadata_level"].count(),
+                 .cluster_id = metrics["cluster_id"].text(),
                  .has_joined = metrics["cluster_id"].exists(),
                  .has_leader = metrics["leader_id"].exists(),
                  .clock_ms = metrics["clock_ms"].time(),

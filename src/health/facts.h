@@ -75,6 +75,7 @@ struct NodeFacts {
   NodeId id;
   std::string version = {};
   std::uint64_t known_level = 0;
+  std::string cluster_id = {};
   bool has_joined = true;
   bool has_leader = true;
   std::int64_t clock_ms = 0;  ///< since 1970

@@ -33,6 +33,7 @@ inline constexpr auto kKinds = std::to_array<Kind>({
 
     {"no_answer", Severity::kError},
     {"refused", Severity::kError},
+    {"other_cluster", Severity::kError},
     {"node_down", Severity::kError},
     {"node_degraded", Severity::kError},
     {"not_voting", Severity::kError},

@@ -53,6 +53,10 @@ bool misses_a_failure(const Survey& survey, const ClusterFacts& cluster) {
   });
 }
 
+bool is_in_other_cluster(const NodeFacts& node, const NodeFacts& member) {
+  return !node.cluster_id.empty() && !member.cluster_id.empty() && node.cluster_id != member.cluster_id;
+}
+
 std::size_t count_warnings(const Findings& findings) {
   return static_cast<std::size_t>(
       std::ranges::count_if(findings, [](const Finding& one) { return one.kind.severity == Severity::kWarning; }));
@@ -69,9 +73,12 @@ std::string sentence(std::string text) {
 
 const NodeFacts* Survey::newest() const {
   // Among equals, a node that is cut off takes all others for down, and an older version tells less.
-  const auto best = std::ranges::max_element(answers, {}, [](const Answer& answer) {
+  const auto best = std::ranges::max_element(answers, {}, [this](const Answer& answer) {
     const NodeFacts& node = answer.facts;
-    return std::tuple(node.cluster.metadata_version, node.has_leader, node.known_level);
+    const auto in_same_cluster = std::ranges::count_if(answers, [&](const Answer& other) {
+      return !node.cluster_id.empty() && other.facts.cluster_id == node.cluster_id;
+    });
+    return std::tuple(in_same_cluster, node.cluster.metadata_version, node.has_leader, node.known_level);
   });
   return best == answers.end() ? nullptr : &best->facts;
 }
@@ -82,6 +89,12 @@ Verdict judge(const Survey& survey) {
   std::set<std::string> versions;
   for (const Survey::Failure& failure : survey.failures) check_failure(failure, newest, findings);
   for (const Survey::Answer& answer : survey.answers) {
+    if (is_in_other_cluster(answer.facts, *newest)) {
+      findings.push_back({kind("other_cluster"), fmt::format("node {} belongs to another cluster", answer.facts.id),
+                          "Check the addresses. A node that starts without its volume and without --join founds a "
+                          "cluster: stop it, and mount the volume."});
+      continue;
+    }
     check_node(answer.facts, findings);
     check_clock(answer, survey.caller, findings);
     versions.insert(answer.facts.version);

@@ -65,6 +65,44 @@ class VolumeMistakes(NodeCase):
         self.cli(self.nodes[0], "status", "--wait", "60")
         self.assertEqual(self.nodes[0].metrics()["topics"], 1)
 
+    def test_a_copy_does_not_call_an_address_that_only_a_later_snapshot_has(self):
+        first, second, third = self.nodes
+        self.kill(first)
+        shutil.copytree(self.folder / "node_1", self.folder / "copy/node_1")
+        self.launch(first, "--shards", "1", first=second).wait_until_ready()
+        self.kill(third)
+        moved = self.launch(self.node(3), "--shards", "1", first=second)
+        until(lambda: f":{moved.raft_port}" in self.try_cli(second, "node", "list", "--json").stdout, "node 3 has moved")
+        self.kill(second)
+        shutil.copytree(self.folder / "node_2", self.folder / "copy/node_2")
+        self.kill(first)
+        copies = [self.node(number) for number in (1, 2)]
+        for copy in copies:
+            copy.folder = self.folder / "copy"
+            self.launch(copy, "--shards", "1", "--restart-wait-s", "2",
+                        "--join", ",".join(f"127.0.0.1:{each.raft_port}" for each in copies))
+        self.await_log(copies[0], "Kafka clients can connect")
+        self.assertIsNone(moved.metrics()["leader_id"])
+        self.assertIn(f":{moved.raft_port}", (self.folder / "copy/node_1/former_addresses").read_text())
+
+    def test_a_new_node_may_take_a_former_address(self):
+        for node in self.nodes:
+            self.kill(node)
+        moved = [self.node(number) for number in (1, 2, 3)]
+        for node in moved:
+            self.launch(node, "--shards", "1", "--join", ",".join(f"127.0.0.1:{each.raft_port}" for each in moved))
+        self.cli(moved[0], "status", "--wait", "60")
+        added = self.node(4)
+        added.raft_port = self.nodes[0].raft_port
+        self.await_log(self.launch(added, "--shards", "1", first=moved[0]), "is ready")
+        self.cli(moved[0], "status", "--wait", "60")
+
+    def test_status_names_a_node_that_has_founded_its_own_cluster(self):
+        self.kill(self.nodes[2])
+        self.nodes[2].folder = self.folder / "not mounted"
+        self.await_log(self.launch(self.nodes[2], "--shards", "1"), "is ready")
+        self.assertIn("node 3 belongs to another cluster", self.try_cli(self.nodes[0], "status").stdout)
+
     def test_a_partial_copy_leads_no_client_and_no_new_node_to_the_original(self):
         for node in self.nodes:
             self.kill(node)
