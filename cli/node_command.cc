@@ -39,6 +39,13 @@ TableRow row_of(const Json& node) {
           number("sealed_bytes_held")};
 }
 
+bool lists_node(const std::string& nodes, std::uint64_t id) {
+  const Json list = Json::parse(nodes, nullptr, false);
+  return std::any_of(list.begin(), list.end(), [id](const Json& node) {
+    return node.is_object() && node.value("node_id", std::uint64_t{0}) == id;
+  });
+}
+
 /// One sentence on each line. A user may have the right to change the cluster, and not to describe it.
 std::string effects_of(const client::Result<std::string>& reply, const NodeOptions& options) {
   if (options.cancel) return "The node gets new segments again.\n";
@@ -66,6 +73,9 @@ bool is_change_confirmed(client::Connection& connection, const NodeOptions& opti
 ExitStatus change_node(client::Connection& connection, const NodeOptions& options) {
   if (options.dry_run) {
     const auto nodes = connection.nodes();
+    if (nodes && !lists_node(*nodes, options.node)) {
+      return report(ExitStatus::kRefused, fmt::format("the cluster has no node {}", options.node));
+    }
     return nodes ? print_text(effects_of(nodes, options)) : report(nodes.error(), RequestKind::kOther, {});
   }
   if (!is_change_confirmed(connection, options)) return report(ExitStatus::kRefused, "nothing was changed");
