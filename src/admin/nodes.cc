@@ -55,6 +55,16 @@ void add_move_effects(const NodeLoad& load, std::vector<std::string>& effects) {
   effects.push_back(fmt::format("Replicas that move to other nodes: {}. {}", load.replicas - load.stranded, space));
 }
 
+void add_rack_effect(const metadata::View& view, NodeId node, std::vector<std::string>& effects) {
+  const std::string& rack = view.find_node(node)->rack;
+  const auto shares_rack = [&](const metadata::NodeInfo& other) {
+    return other.id != node && other.state != metadata::NodeState::kRemoved && !other.draining && other.rack == rack;
+  };
+  if (rack.empty() || std::ranges::any_of(std::views::values(view.nodes()), shares_rack)) return;
+  effects.push_back(
+      fmt::format("It is the last node of rack {}. It takes three racks to survive the loss of one.", rack));
+}
+
 }  // namespace
 
 std::map<NodeId, NodeLoad> node_loads(const metadata::View& view) {
@@ -71,8 +81,9 @@ std::map<NodeId, NodeLoad> node_loads(const metadata::View& view) {
   return loads;
 }
 
-std::vector<std::string> drain_effects(const metadata::View& view, const NodeLoad& load) {
+std::vector<std::string> drain_effects(const metadata::View& view, NodeId node, const NodeLoad& load) {
   std::vector<std::string> effects{fmt::format("Partitions that get another leader: {}.", load.leads)};
+  add_rack_effect(view, node, effects);
   add_move_effects(load, effects);
   if (load.stranded > 0) {
     effects.push_back(fmt::format("Replicas that {}, since no other node can take them: {}. A restart needs no drain.",
@@ -89,14 +100,7 @@ std::vector<std::string> removal_effects(const metadata::View& view, NodeId node
   });
   std::vector<std::string> effects{
       fmt::format("Nodes that are left: {}.{}", left, left < 3 ? " Then the cluster survives no failure." : "")};
-  const std::string& rack = view.find_node(node)->rack;
-  const auto shares_rack = [&](const metadata::NodeInfo& other) {
-    return other.id != node && other.state != metadata::NodeState::kRemoved && other.rack == rack;
-  };
-  if (!rack.empty() && std::ranges::none_of(nodes, shares_rack)) {
-    effects.push_back(
-        fmt::format("It is the last node of rack {}. It takes three racks to survive the loss of one.", rack));
-  }
+  add_rack_effect(view, node, effects);
   if (load.last_replicas > 0) {
     effects.push_back(
         fmt::format("Segments with records that may be on no other running node: {}. Unless it is drained first, "

@@ -31,7 +31,7 @@ struct NodeLoad {
 std::map<NodeId, NodeLoad> node_loads(const metadata::View& view);
 
 // What these changes would do to redundancy and disk space, in sentences for an operator.
-std::vector<std::string> drain_effects(const metadata::View& view, const NodeLoad& load);
+std::vector<std::string> drain_effects(const metadata::View& view, NodeId node, const NodeLoad& load);
 std::vector<std::string> removal_effects(const metadata::View& view, NodeId node, const NodeLoad& load);
 
 /// A draining node leads no new segments, and its replicas move to other nodes as far as there are any.

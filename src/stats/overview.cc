@@ -193,7 +193,7 @@ Json node_rows(const metadata::View& view, const NodeMetrics& own, const Cluster
                     {"replicas", loads[id].replicas},
                     {"sealed_bytes", loads[id].bytes},
                     {"drained", node.draining && loads[id].is_drained()},
-                    {"drain_effects", admin::drain_effects(view, loads[id])},
+                    {"drain_effects", admin::drain_effects(view, id, loads[id])},
                     {"removal_effects", admin::removal_effects(view, id, loads[id])},
                     {"report", report != figures.reports.end() ? report_json(report->second) : Json()}});
   }

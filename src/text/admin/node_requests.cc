@@ -44,7 +44,7 @@ std::string nodes_json(const metadata::ViewPtr& view) {
                     {"disk_id", node.disk_id.hex()}});
     if (!node.rack.empty()) list.back()["rack"] = node.rack;
     list.back()["drained"] = node.draining && share.is_drained();
-    list.back()["drain_effects"] = admin::drain_effects(*view, share);
+    list.back()["drain_effects"] = admin::drain_effects(*view, id, share);
     list.back()["removal_effects"] = admin::removal_effects(*view, id, share);
   }
   return api::json_text(list);
