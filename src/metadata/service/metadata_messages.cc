@@ -93,9 +93,9 @@ void MetadataCore::on_join(const io::Message& message, io::Reply reply) {
   if (joining_ && member_->members().empty() && !options_.cluster_id) {
     return reply(io::make_message(peer::JOIN_REPLY, joining_->waiting_reply()));
   }
-  const bool has_lost_log = join->raft_damaged() || !find_member(member_->members(), RaftId(join->raft_id()));
-  if (has_lost_log) stop_waiting_for(NodeId(join->node_id()));
-  if (started_ && !stopped_) record_announced_address(*join);
+  const raft::Member* const known = find_member(member_->members(), RaftId(join->raft_id()));
+  if (join->raft_damaged() || known == nullptr) stop_waiting_for(NodeId(join->node_id()));
+  if (started_ && !stopped_ && known && known->node_id.value() == join->node_id()) record_announced_address(*join);
   if (announced_.contains(NodeId(join->node_id())) && !member_->leader()) {
     peer::JoinReply not_yet;  // without a cluster id: nodes that have moved should call each other
     for (const auto& [id, announced] : announced_) add_address(not_yet, id, announced.address);

@@ -35,11 +35,11 @@ void MetadataCore::remember_address(NodeId node, const std::string& address) {
 }
 
 /// Only a leader can enter a new address in the node table. If most members have moved, no leader is elected before
-/// they are reached at their new addresses; so members send them to each other directly.
+/// they are reached at their new addresses; so members send them to each other directly. A node that was down when a
+/// member joined learns its address in the same way.
 void MetadataCore::record_announced_address(const peer::Join& join) {
   const NodeId node(join.node_id());
-  const raft::Member* member = find_member(member_->members(), RaftId(join.raft_id()));
-  if (member == nullptr || member->node_id != node || node == options_.node_id || join.peer_address().empty()) return;
+  if (node == options_.node_id || join.peer_address().empty()) return;
   announced_[node] = {join.peer_address(), loop_.now() + kAnnouncedAddressLifetime};
   remember_address(node, join.peer_address());
   if (joining_) {
