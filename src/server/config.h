@@ -77,6 +77,7 @@ struct Config {
   std::uint64_t default_retention_ms = 0;     ///< 0: forever
   std::uint64_t default_retention_bytes = 0;  ///< 0: no limit
   std::string rack;
+  std::string test_copy;
   std::uint64_t max_segment_entries = limits::kMaxSegmentEntries;
   std::chrono::milliseconds monitor_interval = limits::kMonitorInterval;
   std::chrono::milliseconds election_timeout{300};

@@ -30,11 +30,24 @@ Result<Addresses> read_former_addresses(io::Disk& disk, const std::string& path)
   WALRUS_ASSIGN(const std::string file, disk.read_file(path));
   const auto text = without_checksum(file);
   if (!text) {
-    return fail(
-        ErrorCode::kCorrupt,
-        path + " is damaged. It keeps a copy of a cluster from calling the original: delete it if there is none");
+    return fail(ErrorCode::kCorrupt,
+                path + " is damaged. Delete it, and if this node is a copy of another, start it with --test-copy");
   }
   return net::parse_addresses(*text);
+}
+
+std::string test_copy_path(const Config& config) { return config.node_directory() + "/test_copy"; }
+
+/// A damaged file counts as missing if --test-copy is given.
+Result<std::string> read_test_copy(io::Disk& disk, const Config& config) {
+  const std::string path = test_copy_path(config);
+  WALRUS_ASSIGN(const bool exists, disk.exists(path));
+  if (!exists) return std::string();
+  WALRUS_ASSIGN(const std::string file, disk.read_file(path));
+  const auto text = without_checksum(file);
+  if (text) return std::string(text->substr(0, text->find('\n')));
+  if (!config.test_copy.empty()) return std::string();
+  return fail(ErrorCode::kCorrupt, path + " is damaged. Start this test copy with --test-copy and its name");
 }
 
 Status save_former_addresses(io::Disk& disk, const std::string& path, const Addresses& banned) {
@@ -42,11 +55,8 @@ Status save_former_addresses(io::Disk& disk, const std::string& path, const Addr
   return disk.replace_file(path, with_checksum(fmt::format("{}\n", fmt::join(banned, "\n"))));
 }
 
-/// Empty unless this node has another address now.
-Addresses addresses_before_move(const metadata::View& stored, NodeId self, const std::string& own_address) {
+Addresses addresses_of_members(const metadata::View& stored) {
   Addresses addresses;
-  const metadata::NodeInfo* const own = stored.find_node(self);
-  if (own == nullptr || own->peer_address == own_address) return addresses;
   for (const auto& [id, node] : stored.nodes()) {
     if (node.state != metadata::NodeState::kRemoved) addresses.insert(node.peer_address);
   }
@@ -67,15 +77,18 @@ bool is_left_out(const metadata::NodeInfo& member, const net::FormerAddresses& f
 }
 
 /// `left` are the addresses to ban besides the saved ones.
-Status ban_addresses(io::Disk& disk, const Config& config, const std::string& own_address, Addresses left,
+Status ban_addresses(io::Disk& disk, const Config& config, const net::PeerIdentity& self, Addresses left,
                      net::FormerAddresses& former) {
   const std::string path = config.node_directory() + "/former_addresses";
   WALRUS_ASSIGN(const Addresses saved, read_former_addresses(disk, path));
   const auto joins_any = [&](const Addresses& addresses) {
     return std::ranges::any_of(config.join, [&](const std::string& address) { return addresses.contains(address); });
   };
-  Addresses banned = joins_any(saved) ? Addresses() : saved;
-  if (!joins_any(left)) banned.merge(left);
+  const bool may_have_moved = self.test_copy.empty();
+  Addresses banned = may_have_moved && joins_any(saved) ? Addresses() : saved;
+  if (!may_have_moved || !joins_any(left)) banned.merge(left);
+  for (const std::string& address : config.join) banned.erase(address);
+  banned.erase(self.peer_address);
   if (banned != saved) WALRUS_TRY(save_former_addresses(disk, path, banned));
   if (banned.empty()) return {};
   log::info("this node has moved or was copied, so it does not call the former addresses {}", fmt::join(banned, ", "));
@@ -87,22 +100,36 @@ Status ban_addresses(io::Disk& disk, const Config& config, const std::string& ow
     }
     if (const Status done = save_former_addresses(disk, path, now); !done) log::warn("{}", done.error().message());
   };
-  former.ban(std::move(banned), own_address, {config.join.begin(), config.join.end()}, on_change);
+  former.ban(std::move(banned), self.peer_address, {config.join.begin(), config.join.end()}, on_change);
   return {};
 }
 
 }  // namespace
 
-Status guard_original(io::Disk& disk, const Config& config, const std::string& own_address,
-                      const metadata::View* stored, net::FormerAddresses& former) {
+Result<std::string> test_copy_name(io::Disk& disk, const Config& config) {
+  return config.test_copy.empty() ? read_test_copy(disk, config) : config.test_copy;
+}
+
+Status guard_original(io::Disk& disk, const Config& config, const net::PeerIdentity& self, const metadata::View* stored,
+                      net::FormerAddresses& former) {
   const std::string path = config.node_directory() + "/location";
   const std::uint64_t here = location_of(disk, config.node_directory());
   const std::optional<std::uint64_t> before = parse_number_file("location", disk.read_file(path).value_or(""));
-  Addresses left;
-  if (stored != nullptr && (!config.join.empty() || before.value_or(here) != here)) {
-    left = addresses_before_move(*stored, config.node_id, own_address);
+  const metadata::NodeInfo* const own = stored != nullptr ? stored->find_node(self.node_id) : nullptr;
+  const bool has_new_address = own != nullptr && own->peer_address != self.peer_address;
+  WALRUS_ASSIGN(const std::string saved_name, read_test_copy(disk, config));
+  const bool is_newly_marked = self.test_copy != saved_name;
+  if (is_newly_marked && own != nullptr && !has_new_address && before == here) {
+    return fail(ErrorCode::kInvalidArgument,
+                "--test-copy: this node is no copy, since it has the directory and the address of its last start");
   }
-  WALRUS_TRY(ban_addresses(disk, config, own_address, std::move(left), former));
+  // A test copy that moves later stays with the other copies.
+  const bool may_be_copy =
+      self.test_copy.empty() && has_new_address && (!config.join.empty() || before.value_or(here) != here);
+  const bool leaves = stored != nullptr && (is_newly_marked || may_be_copy);
+  WALRUS_TRY(ban_addresses(disk, config, self, leaves ? addresses_of_members(*stored) : Addresses(), former));
+  if (is_newly_marked) WALRUS_TRY(disk.replace_file(test_copy_path(config), with_checksum(self.test_copy + "\n")));
+  if (!self.test_copy.empty()) log::info("this node belongs to the test copy {}", self.test_copy);
   if (before == here) return {};
   const Status saved = disk.replace_file(path, number_file("location", here));  // a node starts on a full disk too
   if (!saved) log::warn("cannot note where the data directory is: {}", saved.error().message());

@@ -1,9 +1,11 @@
-// Keeps a copy of a cluster from calling its original (docs/internals/adr/0076).
+// Keeps a copy of a cluster and its original apart (docs/internals/adr/0076).
 //
-// A node that starts at a new address, with only new addresses in --join, does not call the addresses in its metadata.
-// Nor does one without --join whose directory is not where it was at its last start. The file `former_addresses` keeps
-// that so over restarts. It ends when --join names one of those addresses, or when a member calls from one. Nodes with
-// such a ban tell each other their addresses.
+// Nodes with --test-copy talk only to those with the same name, which the file `test_copy` keeps over restarts.
+//
+// For a copy without that flag there is a safety net. A node that starts at a new address, with only new addresses in
+// --join, does not call the addresses in its metadata. Nor does one without --join whose directory is not where it was
+// at its last start. The file `former_addresses` keeps that so over restarts. It ends when --join names one of those
+// addresses, or when a member calls from one. Nodes with such a ban tell each other their addresses.
 #pragma once
 
 #include <cstdint>
@@ -14,13 +16,17 @@
 #include "metadata/metadata_client.h"
 #include "metadata/state/view.h"
 #include "net/peer/former_addresses.h"
+#include "net/peer/peer_identity.h"
 #include "server/config.h"
 
 namespace walrus::server {
 
+/// The name of --test-copy, now or at an earlier start; empty if there is none. Blocking.
+Result<std::string> test_copy_name(io::Disk& disk, const Config& config);
+
 /// `stored` is null if the metadata cannot be read. `disk` outlives `former`. Blocking.
-Status guard_original(io::Disk& disk, const Config& config, const std::string& own_address,
-                      const metadata::View* stored, net::FormerAddresses& former);
+Status guard_original(io::Disk& disk, const Config& config, const net::PeerIdentity& self, const metadata::View* stored,
+                      net::FormerAddresses& former);
 
 /// Erases the Kafka addresses of members that are down at a banned address: they would lead clients to the original.
 /// A member that returns announces its addresses again. True once no member at a banned address has any.

@@ -83,12 +83,14 @@ Status Server::bind_ports() {
 }
 
 Status Server::open_node() {
+  WALRUS_ASSIGN(std::string test_copy, test_copy_name(disk_, config_));
   const net::PeerIdentity self{.cluster_id = identity_.cluster_id,
                                .node_id = config_.node_id,
                                .disk_id = identity_.disk_id,
                                .boot_id = Uuid(loop_.random(), loop_.random()),
                                .peer_address = peer_address_,
-                               .metadata_level = config_.max_metadata_level};
+                               .metadata_level = config_.max_metadata_level,
+                               .test_copy = std::move(test_copy)};
   const auto check = [this](NodeId node, const Uuid& disk_id, std::uint32_t level) {
     return node::check_against_node_table(*node_->view(), node, disk_id, level);
   };
@@ -109,7 +111,7 @@ Status Server::open_node() {
   node_->on_other_calls(
       [this](NodeId, io::Message message, io::Reply reply) { admin_->handle(std::move(message), std::move(reply)); });
   const metadata::View* const stored = node_->stored_view();
-  WALRUS_TRY(guard_original(disk_, config_, peer_address_, stored, former_addresses_));
+  WALRUS_TRY(guard_original(disk_, config_, self, stored, former_addresses_));
   WALRUS_ASSIGN(status_only_, mark_status_only(disk_, config_.node_directory(), identity_, stored));
   const auto metrics = [this](std::move_only_function<void(stats::NodeMetrics)> done) {
     loop_.post([this, done = std::move(done)]() mutable { sampler_->sample(std::move(done)); });

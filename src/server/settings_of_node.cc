@@ -32,6 +32,14 @@ Status assign_rack(Config& config, const std::string& value) {
   return {};
 }
 
+Status assign_test_copy(Config& config, const std::string& value) {
+  if (!value.empty() && !protocol::valid_topic_name(value)) {
+    return fail(ErrorCode::kInvalidArgument, "a test copy is named by 1 to 249 bytes of UTF-8 without blanks");
+  }
+  config.test_copy = value;
+  return {};
+}
+
 Status assign_level(Config& config, const std::string& value) {
   WALRUS_ASSIGN(config.log_level, log::parse_level(lower_case(value)));
   return {};
@@ -198,6 +206,10 @@ std::vector<Setting> topic_settings() {
        .value = "NAME",
        .help = "this node's rack or zone: replicas are spread over racks",
        .assign = assign_rack},
+      {.name = "test-copy",
+       .value = "NAME",
+       .help = "this directory is a copy for a test: talk only to nodes with the same NAME, from now on",
+       .assign = assign_test_copy},
       {.name = "max-segment-entries",
        .value = "N",
        .default_text = to_string(limits::kMaxSegmentEntries),

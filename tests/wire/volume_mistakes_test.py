@@ -85,6 +85,46 @@ class VolumeMistakes(NodeCase):
         self.assertIsNone(moved.metrics()["leader_id"])
         self.assertIn(f":{moved.raft_port}", (self.folder / "copy/node_1/former_addresses").read_text())
 
+    def test_a_test_copy_and_its_original_refuse_each_other_at_any_address(self):
+        for node in self.nodes:
+            self.kill(node)
+            shutil.copytree(self.folder / f"node_{node.number}", self.folder / f"copy/node_{node.number}")
+        copies = [self.node(1), self.nodes[1]]  # the second has the address of its original
+        join = ",".join(f"127.0.0.1:{each.raft_port}" for each in [*copies, self.nodes[2]])
+        self.launch(self.nodes[2], "--shards", "1", first=self.nodes[1])
+        for flags, topic in (["--test-copy", "trial"], "first"), ([], "second"):
+            for copy in copies:
+                copy.folder = self.folder / "copy"
+                self.launch(copy, "--shards", "1", "--restart-wait-s", "2", "--join", join, *flags)
+            Client(copies).ask(f"REGISTER {topic}")
+            self.assertIsNone(self.nodes[2].metrics().get("leader_id"))
+            for copy in copies:
+                self.kill(copy)
+        self.assertIsNone(self.nodes[2].process.poll())
+        for node in self.nodes[:2]:
+            self.start_on(node, self.folder)
+        self.cli(self.nodes[0], "status", "--wait", "60")
+        self.assertEqual(self.nodes[2].metrics()["topics"], 1)
+
+    def test_the_original_is_not_marked_as_a_test_copy(self):
+        self.kill(self.nodes[2])
+        self.nodes[2].start(WALRUSD, self.nodes[0], ["--shards", "1", "--test-copy", "trial"])
+        self.assertNotEqual(self.nodes[2].process.wait(60), 0)
+        self.start_on(self.nodes[2], self.folder)
+        self.cli(self.nodes[0], "status", "--wait", "60")
+
+    def test_a_node_follows_a_leader_that_joined_while_it_was_down(self):
+        self.kill(self.nodes[0])
+        running = [*self.nodes[1:], self.start("--shards", "1", number=4, first=self.nodes[1])]
+        until(lambda: running[2].metrics().get("voters") == 4, "node 4 votes")
+        for node in running:
+            self.kill(node)
+        for node in running:  # only node 4 stands for election
+            timeout = "300" if node.number == 4 else "20000"
+            self.launch(node, "--shards", "1", "--restart-wait-s", "1", "--election-timeout-ms", timeout, first=running[0])
+        until(lambda: running[2].metrics().get("leader_id") == 4, "node 4 leads")
+        self.await_log(self.launch(self.nodes[0], "--shards", "1"), "is ready")
+
     def test_a_new_node_may_take_a_former_address(self):
         for node in self.nodes:
             self.kill(node)

@@ -38,13 +38,12 @@ void FormerAddresses::note_member(const std::string& address) {
 }
 
 bool FormerAddresses::free_address(const std::string& address) {
-  if (banned_.erase(address) == 0) return false;
-  freed_.insert(address);
-  ++version_;
-  return true;
+  // Noted even without a ban, since the Raft leader may have one.
+  if (freed_.size() < kMaxFormerAddresses && freed_.insert(address).second) ++version_;
+  return banned_.erase(address) > 0;
 }
 
-void FormerAddresses::note_guest(const std::string& address) {
+void FormerAddresses::note_newcomer(const std::string& address) {
   const std::scoped_lock lock(mutex_);
   if (free_address(address)) on_change_(banned_);
 }
@@ -67,7 +66,7 @@ void FormerAddresses::adopt(std::string_view text) {
   const std::scoped_lock lock(mutex_);
   // A sender that bans this node's address has moved within the cluster, and only does not know it yet.
   if (banned_.empty() || offered.contains(own_address_)) return;
-  const std::size_t before = version_;
+  const Addresses before = banned_;
   for (const std::string& line : offered) {
     if (line.starts_with('+')) {
       free_address(line.substr(1));
@@ -76,7 +75,7 @@ void FormerAddresses::adopt(std::string_view text) {
       version_ += banned_.insert(line).second ? 1 : 0;
     }
   }
-  if (version_ != before) on_change_(banned_);
+  if (banned_ != before) on_change_(banned_);
 }
 
 }  // namespace walrus::net

@@ -23,18 +23,18 @@ class FormerAddresses {
 
   /// An original never calls its copy. So a member at a former address shows that this node has only moved.
   void note_member(const std::string& address);
-  /// A node that asks to join frees only its own address.
-  void note_guest(const std::string& address);
+  /// A node that asks to join, or a node of the same test copy, frees only its own address.
+  void note_newcomer(const std::string& address);
 
-  /// Grows with each change of text(); 0 if there never was a ban.
+  /// Grows with each change of text(); 0 if there is nothing to tell.
   std::size_t version() const;
-  /// One line for each banned address, and one with a `+` in front for each that a guest has freed.
+  /// One line for each banned address, and one with a `+` in front for each that a newcomer has freed.
   std::string text() const;
   /// Adds the text() of another node, whose snapshot may be newer. A node without a ban is no copy, and ignores it.
   void adopt(std::string_view text);
 
  private:
-  /// REQUIRES: the lock is held. False if the address was not banned.
+  /// REQUIRES: the lock is held. True if the address was banned.
   bool free_address(const std::string& address);
 
   mutable std::mutex mutex_;

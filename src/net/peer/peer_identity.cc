@@ -8,6 +8,22 @@
 #include "base/version.h"
 
 namespace walrus::net {
+namespace {
+
+/// The id as a hello carries it, and back.
+Uuid disguised(const Uuid& cluster_id, std::string_view test_copy) {
+  return test_copy.empty() || cluster_id.is_nil() ? cluster_id : Uuid(~cluster_id.high(), ~cluster_id.low());
+}
+
+Status other_copy_error(std::string_view of_caller, std::string_view of_called) {
+  const auto name = [](std::string_view test_copy) {
+    return test_copy.empty() ? std::string("no --test-copy") : fmt::format("--test-copy {}", test_copy);
+  };
+  return fail(ErrorCode::kUnavailable,
+              fmt::format("the node at this address has {}, and the caller has {}", name(of_called), name(of_caller)));
+}
+
+}  // namespace
 
 std::string uuid_field(const Uuid& id) {
   if (id.is_nil()) return {};
@@ -25,7 +41,8 @@ Uuid uuid_of_field(std::string_view bytes) {
 peer::Hello make_hello(const PeerIdentity& self, NodeId expected_node, std::uint32_t channel) {
   peer::Hello hello;
   hello.set_format_version(kPeerFormatVersion);
-  hello.set_cluster_id(uuid_field(self.cluster_id));
+  hello.set_cluster_id(uuid_field(disguised(self.cluster_id, self.test_copy)));
+  hello.set_test_copy(self.test_copy);
   hello.set_node_id(self.node_id.value());
   hello.set_disk_id(uuid_field(self.disk_id));
   hello.set_boot_id(uuid_field(self.boot_id));
@@ -43,14 +60,16 @@ Result<PeerIntroduction> read_hello(const peer::Hello& hello) {
                 fmt::format("format version {} of {}: version {} is the oldest that this node speaks",
                             hello.format_version(), hello.software(), kOldestPeerFormatVersion));
   }
-  PeerIntroduction introduction{.identity = {.cluster_id = uuid_of_field(hello.cluster_id()),
-                                             .node_id = NodeId(hello.node_id()),
-                                             .disk_id = uuid_of_field(hello.disk_id()),
-                                             .boot_id = uuid_of_field(hello.boot_id()),
-                                             .peer_address = hello.peer_address(),
-                                             .metadata_level = std::max(1U, hello.metadata_level())},
-                                .expected_node = NodeId(hello.expected_node()),
-                                .channel = hello.channel()};
+  PeerIntroduction introduction{
+      .identity = {.cluster_id = disguised(uuid_of_field(hello.cluster_id()), hello.test_copy()),
+                   .node_id = NodeId(hello.node_id()),
+                   .disk_id = uuid_of_field(hello.disk_id()),
+                   .boot_id = uuid_of_field(hello.boot_id()),
+                   .peer_address = hello.peer_address(),
+                   .metadata_level = std::max(1U, hello.metadata_level()),
+                   .test_copy = hello.test_copy()},
+      .expected_node = NodeId(hello.expected_node()),
+      .channel = hello.channel()};
   if (introduction.identity.node_id == NodeId() || introduction.identity.disk_id.is_nil() ||
       introduction.identity.boot_id.is_nil()) {
     return fail(ErrorCode::kInvalidArgument, "hello without a node id, a disk id or a boot id");
@@ -60,6 +79,7 @@ Result<PeerIntroduction> read_hello(const peer::Hello& hello) {
 
 Status check_introduction(const PeerIdentity& self, const PeerIntroduction& introduction) {
   const PeerIdentity& caller = introduction.identity;
+  if (caller.test_copy != self.test_copy) return other_copy_error(caller.test_copy, self.test_copy);
   if (caller.boot_id == self.boot_id) {
     // A node that waits to join may call its own address; the reply then says that it is waiting.
     return introduction.guest() ? Status{} : fail(ErrorCode::kConflict, kReachedItself);
@@ -88,6 +108,7 @@ peer::HelloReply make_hello_reply(const PeerIdentity& self, const Status& verdic
   peer::HelloReply reply;
   reply.set_format_version(kPeerFormatVersion);
   reply.set_cluster_id(uuid_field(self.cluster_id));
+  reply.set_test_copy(self.test_copy);
   reply.set_node_id(self.node_id.value());
   reply.set_disk_id(uuid_field(self.disk_id));
   reply.set_metadata_level(self.metadata_level);
@@ -99,6 +120,7 @@ peer::HelloReply make_hello_reply(const PeerIdentity& self, const Status& verdic
 }
 
 Status check_hello_reply(const PeerIdentity& self, NodeId expected_node, const peer::HelloReply& reply) {
+  if (is_of_other_copy(self, reply)) return other_copy_error(self.test_copy, reply.test_copy());
   if (reply.error() != 0) {
     return fail(error_from_number(static_cast<std::uint16_t>(reply.error())), reply.detail());
   }

@@ -23,6 +23,7 @@ struct PeerIdentity {
   Uuid boot_id;  ///< of this process; tells a restart from a copied directory
   std::string peer_address;
   std::uint32_t metadata_level = 1;  ///< the highest level that the node's program knows
+  std::string test_copy = {};        ///< nodes talk only to those with the same name; empty in the original
 };
 
 /// A hello with well-formed fields.
@@ -51,6 +52,11 @@ peer::HelloReply make_hello_reply(const PeerIdentity& self, const Status& verdic
 
 /// The caller's check of the reply. An error in the reply is returned unchanged.
 Status check_hello_reply(const PeerIdentity& self, NodeId expected_node, const peer::HelloReply& reply);
+
+/// True when the reply comes from the original of this test copy, or from another copy. It then says nothing about us.
+inline bool is_of_other_copy(const PeerIdentity& self, const peer::HelloReply& reply) {
+  return reply.test_copy() != self.test_copy;
+}
 
 /// True when the reply comes from a member of another cluster than ours.
 bool foreign_cluster(const PeerIdentity& self, const peer::HelloReply& reply);

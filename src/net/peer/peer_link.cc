@@ -117,7 +117,9 @@ void PeerLink::connect() {
   auto parts = split_address(address_);
   if (context_.former != nullptr && context_.former->is_banned(address_)) {
     parts = fail(ErrorCode::kUnavailable,
-                 "not called, since this node may be a copy; if it is none, add that address to --join");
+                 context_.self.test_copy.empty()
+                     ? "not called, since this node may be a copy. If it has only moved, add that address to --join"
+                     : "not called, since this node is a test copy");
   }
   if (!parts) {
     context_.loop.post([weak = weak_from_this(), attempt, error = parts.error()] {
@@ -207,6 +209,7 @@ void PeerLink::on_hello_reply(const io::Message& message) {
     return;
   }
   Status verdict = check_hello_reply(context_.self, node_, *reply);
+  if (is_of_other_copy(context_.self, *reply)) return give_up(verdict.error());
   const bool refused_by_them = !verdict && reply->error() != 0;
   if (verdict && node_ != NodeId() && context_.identity_check) {
     verdict = context_.identity_check(node_, uuid_of_field(reply->disk_id()), std::max(1U, reply->metadata_level()));

@@ -158,8 +158,8 @@ void PeerTransport::adopt(AcceptedSocket socket, PeerIntroduction introduction,
     closed();
     return;
   }
-  if (context_.former != nullptr && introduction.guest()) {
-    context_.former->note_guest(introduction.identity.peer_address);
+  if (context_.former != nullptr && (introduction.guest() || !context_.self.test_copy.empty())) {
+    context_.former->note_newcomer(introduction.identity.peer_address);
   } else if (context_.former != nullptr) {
     context_.former->note_member(introduction.identity.peer_address);
   }
