@@ -1,6 +1,6 @@
 #include "admin/nodes.h"
 
-#include <fmt/core.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <ranges>
@@ -55,6 +55,30 @@ void add_move_effects(const NodeLoad& load, std::vector<std::string>& effects) {
   effects.push_back(fmt::format("Replicas that move to other nodes: {}. {}", load.replicas - load.stranded, space));
 }
 
+void add_down_nodes(const metadata::View& view, NodeId node, std::vector<std::string>& effects) {
+  std::size_t others_up = 0;
+  std::vector<NodeId> down;
+  for (const auto& [id, other] : view.nodes()) {
+    if (id != node && other.state == metadata::NodeState::kDown) down.push_back(id);
+    if (id != node && other.state == metadata::NodeState::kUp) ++others_up;
+  }
+  if (down.empty()) return;
+  effects.push_back(fmt::format(
+      "Other nodes that are down: {}. Only {} others are up, so replicas may not move until those are back.",
+      fmt::join(down, ", "), others_up));
+}
+
+bool keeps_majority(const metadata::View& view, NodeId removed) {
+  std::ptrdiff_t lead = 0;  // of the voters that are up
+  bool has_voters = false;
+  for (const auto& [id, node] : view.nodes()) {
+    if (id == removed || !node.voter || node.state == metadata::NodeState::kRemoved) continue;
+    has_voters = true;
+    lead += view.is_up(id) ? 1 : -1;
+  }
+  return !has_voters || lead > 0;
+}
+
 void add_rack_effect(const metadata::View& view, NodeId node, std::vector<std::string>& effects) {
   const std::string& rack = view.find_node(node)->rack;
   const auto shares_rack = [&](const metadata::NodeInfo& other) {
@@ -83,6 +107,7 @@ std::map<NodeId, NodeLoad> node_loads(const metadata::View& view) {
 
 std::vector<std::string> drain_effects(const metadata::View& view, NodeId node, const NodeLoad& load) {
   std::vector<std::string> effects{fmt::format("Partitions that get another leader: {}.", load.leads)};
+  add_down_nodes(view, node, effects);
   add_rack_effect(view, node, effects);
   add_move_effects(load, effects);
   if (load.stranded > 0) {
@@ -100,6 +125,12 @@ std::vector<std::string> removal_effects(const metadata::View& view, NodeId node
   });
   std::vector<std::string> effects{
       fmt::format("Nodes that are left: {}.{}", left, left < 3 ? " Then the cluster survives no failure." : "")};
+  if (!keeps_majority(view, node)) {
+    effects.emplace_back(
+        "No majority of the remaining voters is up. So the removal is refused, and with --lose-data the cluster stops "
+        "until they are back.");
+  }
+  add_down_nodes(view, node, effects);
   add_rack_effect(view, node, effects);
   if (load.last_replicas > 0) {
     effects.push_back(
