@@ -129,6 +129,7 @@ std::optional<NodeFacts> parse_facts(std::string_view text) {
                  .version = metrics["version"].text(),
                  .known_level = metrics["known_metadata_level"].count(),
                  .cluster_id = metrics["cluster_id"].text(),
+                 .test_copy = metrics["test_copy"].text(),
                  .has_joined = metrics["cluster_id"].exists(),
                  .has_leader = metrics["leader_id"].exists(),
                  .clock_ms = metrics["clock_ms"].time(),

@@ -76,6 +76,7 @@ struct NodeFacts {
   std::string version = {};
   std::uint64_t known_level = 0;
   std::string cluster_id = {};
+  std::string test_copy = {};
   bool has_joined = true;
   bool has_leader = true;
   std::int64_t clock_ms = 0;  ///< since 1970

@@ -68,6 +68,7 @@ inline constexpr auto kKinds = std::to_array<Kind>({
     {"buckets_differ", Severity::kWarning},
     {"backup_notice", Severity::kWarning},
     {"versions_differ", Severity::kWarning},
+    {"test_copy", Severity::kWarning},
     {"level_held", Severity::kWarning},
 });
 

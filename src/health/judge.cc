@@ -54,7 +54,23 @@ bool misses_a_failure(const Survey& survey, const ClusterFacts& cluster) {
 }
 
 bool is_in_other_cluster(const NodeFacts& node, const NodeFacts& member) {
-  return !node.cluster_id.empty() && !member.cluster_id.empty() && node.cluster_id != member.cluster_id;
+  return !node.cluster_id.empty() && !member.cluster_id.empty() &&
+         std::tie(node.cluster_id, node.test_copy) != std::tie(member.cluster_id, member.test_copy);
+}
+
+Finding other_cluster(const NodeFacts& node, const NodeFacts& member) {
+  if (node.cluster_id != member.cluster_id) {
+    return {kind("other_cluster"), fmt::format("node {} belongs to another cluster", node.id),
+            "Check the addresses. A node that starts without its volume and without --join founds a cluster: stop it, "
+            "and mount the volume."};
+  }
+  const auto name = [](const NodeFacts& one) {
+    return one.test_copy.empty() ? "the original" : "the test copy " + one.test_copy;
+  };
+  return {kind("other_cluster"),
+          fmt::format("at the address of node {} runs {}, and node {} belongs to {}", node.id, name(node), member.id,
+                      name(member)),
+          "Check --test-copy of both. Clients that use that address reach the wrong cluster."};
 }
 
 std::size_t count_warnings(const Findings& findings) {
@@ -76,7 +92,7 @@ const NodeFacts* Survey::newest() const {
   const auto best = std::ranges::max_element(answers, {}, [this](const Answer& answer) {
     const NodeFacts& node = answer.facts;
     const auto in_same_cluster = std::ranges::count_if(answers, [&](const Answer& other) {
-      return !node.cluster_id.empty() && other.facts.cluster_id == node.cluster_id;
+      return !node.cluster_id.empty() && !other.facts.cluster_id.empty() && !is_in_other_cluster(other.facts, node);
     });
     return std::tuple(in_same_cluster, node.cluster.metadata_version, node.has_leader, node.known_level);
   });
@@ -90,9 +106,7 @@ Verdict judge(const Survey& survey) {
   for (const Survey::Failure& failure : survey.failures) check_failure(failure, newest, findings);
   for (const Survey::Answer& answer : survey.answers) {
     if (is_in_other_cluster(answer.facts, *newest)) {
-      findings.push_back({kind("other_cluster"), fmt::format("node {} belongs to another cluster", answer.facts.id),
-                          "Check the addresses. A node that starts without its volume and without --join founds a "
-                          "cluster: stop it, and mount the volume."});
+      findings.push_back(other_cluster(answer.facts, *newest));
       continue;
     }
     check_node(answer.facts, findings);
@@ -100,6 +114,11 @@ Verdict judge(const Survey& survey) {
     versions.insert(answer.facts.version);
   }
   if (newest != nullptr) check_cluster(*newest, findings);
+  if (newest != nullptr && !newest->test_copy.empty()) {
+    findings.push_back({kind("test_copy"), "this cluster is the test copy " + newest->test_copy,
+                        "It makes no backup. If it is meant to be the original, delete the file `test_copy` of each "
+                        "node, and start them without --test-copy."});
+  }
   if (versions.size() > 1) {
     findings.push_back({kind("versions_differ"), "The nodes run different versions.", "Finish the upgrade."});
   }

@@ -261,7 +261,8 @@ Status read_restore_flags(const CommandLine& line, Config& config) {
   const auto timeline = backup::parse_timeline(line.timeline);
   if (!timeline && !line.timeline.empty()) return wrong("--timeline: walrus-cli bucket list shows the ids");
   config.bucket.location = *location;
-  config.restore = RestoreFlags{.at_ms = *at_ms, .timeline = timeline.value_or(0), .drill = line.drill};
+  config.restore =
+      RestoreFlags{.at_ms = *at_ms, .timeline = timeline.value_or(0), .drill = line.drill || !config.test_copy.empty()};
   return {};
 }
 

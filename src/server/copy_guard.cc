@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
+#include <map>
 #include <optional>
 #include <set>
 #include <system_error>
@@ -72,6 +73,17 @@ std::uint64_t location_of(io::Disk& disk, const std::string& directory) {
                             std::filesystem::canonical(directory, ignored).string(), status.st_ino));
 }
 
+/// The directories whose location is noted, by the name of the file that has it.
+std::map<std::string, std::string> located_directories(const Config& config) {
+  std::map<std::string, std::string> directories{{"location", config.node_directory()}};
+  if (!config.wal_dir.empty()) directories["wal_location"] = fmt::format("{}/node_{}", config.wal_dir, config.node_id);
+  return directories;
+}
+
+std::optional<std::uint64_t> last_location(io::Disk& disk, const Config& config, const std::string& file) {
+  return parse_number_file(file, disk.read_file(config.node_directory() + "/" + file).value_or(""));
+}
+
 bool is_left_out(const metadata::NodeInfo& member, const net::FormerAddresses& former) {
   return member.state != metadata::NodeState::kRemoved && former.is_banned(member.peer_address);
 }
@@ -106,33 +118,37 @@ Status ban_addresses(io::Disk& disk, const Config& config, const net::PeerIdenti
 
 }  // namespace
 
-Result<std::string> test_copy_name(io::Disk& disk, const Config& config) {
-  return config.test_copy.empty() ? read_test_copy(disk, config) : config.test_copy;
+Result<std::string> claim_test_copy(io::Disk& disk, const Config& config) {
+  WALRUS_ASSIGN(const std::string saved, read_test_copy(disk, config));
+  if (config.test_copy.empty() || config.test_copy == saved) return saved;
+  for (const auto& [file, directory] : located_directories(config)) {
+    if (last_location(disk, config, file) != location_of(disk, directory)) continue;
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("--test-copy: {} seems to be the original's, since the node was last started with it on "
+                            "this machine. Give a copy of it. If it is one, delete {}/{}",
+                            directory, config.node_directory(), file));
+  }
+  WALRUS_TRY(disk.replace_file(test_copy_path(config), with_checksum(config.test_copy + "\n")));
+  return config.test_copy;
 }
 
 Status guard_original(io::Disk& disk, const Config& config, const net::PeerIdentity& self, const metadata::View* stored,
                       net::FormerAddresses& former) {
-  const std::string path = config.node_directory() + "/location";
   const std::uint64_t here = location_of(disk, config.node_directory());
-  const std::optional<std::uint64_t> before = parse_number_file("location", disk.read_file(path).value_or(""));
+  const std::optional<std::uint64_t> before = last_location(disk, config, "location");
   const metadata::NodeInfo* const own = stored != nullptr ? stored->find_node(self.node_id) : nullptr;
   const bool has_new_address = own != nullptr && own->peer_address != self.peer_address;
-  WALRUS_ASSIGN(const std::string saved_name, read_test_copy(disk, config));
-  const bool is_newly_marked = self.test_copy != saved_name;
-  if (is_newly_marked && own != nullptr && !has_new_address && before == here) {
-    return fail(ErrorCode::kInvalidArgument,
-                "--test-copy: this node is no copy, since it has the directory and the address of its last start");
-  }
-  // A test copy that moves later stays with the other copies.
-  const bool may_be_copy =
-      self.test_copy.empty() && has_new_address && (!config.join.empty() || before.value_or(here) != here);
-  const bool leaves = stored != nullptr && (is_newly_marked || may_be_copy);
-  WALRUS_TRY(ban_addresses(disk, config, self, leaves ? addresses_of_members(*stored) : Addresses(), former));
-  if (is_newly_marked) WALRUS_TRY(disk.replace_file(test_copy_path(config), with_checksum(self.test_copy + "\n")));
+  const bool may_be_copy = self.test_copy.empty()
+                               ? has_new_address && (!config.join.empty() || before.value_or(here) != here)
+                               : own != nullptr && before != here;
+  WALRUS_TRY(ban_addresses(disk, config, self, may_be_copy ? addresses_of_members(*stored) : Addresses(), former));
   if (!self.test_copy.empty()) log::info("this node belongs to the test copy {}", self.test_copy);
-  if (before == here) return {};
-  const Status saved = disk.replace_file(path, number_file("location", here));  // a node starts on a full disk too
-  if (!saved) log::warn("cannot note where the data directory is: {}", saved.error().message());
+  for (const auto& [file, directory] : located_directories(config)) {
+    const std::uint64_t location = location_of(disk, directory);
+    if (last_location(disk, config, file) == location) continue;
+    const Status saved = disk.replace_file(config.node_directory() + "/" + file, number_file(file, location));
+    if (!saved) log::warn("cannot note where {} is: {}", directory, saved.error().message());  // as on a full disk
+  }
   return {};
 }
 

@@ -21,8 +21,9 @@
 
 namespace walrus::server {
 
-/// The name of --test-copy, now or at an earlier start; empty if there is none. Blocking.
-Result<std::string> test_copy_name(io::Disk& disk, const Config& config);
+/// Marks the directory with the name of --test-copy, unless it or its --wal-dir is the original's. Returns the name
+/// that it is marked with; empty if there is none. Call it before anything is changed. Blocking.
+Result<std::string> claim_test_copy(io::Disk& disk, const Config& config);
 
 /// `stored` is null if the metadata cannot be read. `disk` outlives `former`. Blocking.
 Status guard_original(io::Disk& disk, const Config& config, const net::PeerIdentity& self, const metadata::View* stored,

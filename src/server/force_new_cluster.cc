@@ -12,6 +12,7 @@
 #include "metadata/service/new_cluster.h"
 #include "metadata/state/partitions/cleaning.h"
 #include "node/unknown_segments.h"
+#include "server/copy_guard.h"
 #include "server/wal_directory.h"
 #include "storage/inspect.h"
 #include "storage/layout.h"
@@ -139,6 +140,7 @@ Result<std::string> force_new_cluster(const Config& config) {
   WALRUS_ASSIGN(const bool there, disk.exists(directory + "/identity"));
   if (!there) return fail(ErrorCode::kNotFound, directory + " holds no node: give its --data-dir and --node-id");
   WALRUS_ASSIGN(const auto lock, disk.lock(directory + "/lock"));
+  WALRUS_TRY(claim_test_copy(disk, config));
   WALRUS_TRY(check_wal_links(disk, config));
   WALRUS_TRY(storage::inspect(disk, directory, {}));  // nothing is changed in a directory that cannot be read
   const metadata::NewClusterOptions options{

@@ -75,6 +75,12 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
   const cleaner::SharedState& cleaners = context_.node.cleaners();
   std::optional<stats::BackupFigures> backup =
       stats::backup_figures(*view, health, loop_.wall_ms(), context_.config.backup_interval);
+  if (!context_.self.test_copy.empty() && !context_.config.bucket.location.empty()) {
+    backup = {.location = context_.config.bucket.location,
+              .timeline = view->backup().state.timeline(),
+              .drill = true,
+              .remote_bytes = health.remote_bytes};
+  }
   if (backup) {
     const backup::BucketCounters& bucket = context_.node.bucket_counters();
     backup->uploaded_bytes = bucket.uploaded_bytes;
@@ -87,6 +93,7 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
   stats::NodeMetrics metrics{
       .raft = std::move(raft),
       .cluster_id = context_.self.cluster_id,
+      .test_copy = context_.self.test_copy,
       .metadata_version = view->version(),
       .metadata_level = view->level(),
       .metadata_usage = metadata::usage_of(*view),

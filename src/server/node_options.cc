@@ -70,14 +70,15 @@ metadata::MetadataServiceOptions metadata_options(const Config& config, const st
           .metadata_bytes = config.metadata_bytes};
 }
 
-backup::Options backup_options(const Config& config) {
+backup::Options backup_options(const Config& config, bool is_test_copy) {
   return {.self = config.node_id,
           .location = config.bucket.location,
           .interval = config.backup_interval,
           .keep = config.bucket_keep,
           .bytes_per_second = (config.bucket_bytes_per_second + config.shards - 1) / config.shards,
           .cache_bytes = config.bucket_cache_bytes,
-          .directory_born_ns = birth_time_ns(config.node_directory())};
+          .directory_born_ns = birth_time_ns(config.node_directory()),
+          .only_reads = is_test_copy};
 }
 
 }  // namespace walrus::server

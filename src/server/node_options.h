@@ -18,6 +18,6 @@ node::Options node_options(const Config& config, io::Disk& disk, const Uuid& dis
 metadata::MetadataServiceOptions metadata_options(const Config& config, const std::string& peer_address,
                                                   const std::string& client_address,
                                                   const std::vector<KafkaListener>& listeners);
-backup::Options backup_options(const Config& config);
+backup::Options backup_options(const Config& config, bool is_test_copy);
 
 }  // namespace walrus::server

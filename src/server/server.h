@@ -101,6 +101,7 @@ class Server {
   std::unique_ptr<io::DirectoryLock> lock_;
   std::unique_ptr<io::DirectoryLock> wal_lock_;  // null without --wal-dir
   Identity identity_;
+  std::string test_copy_;
   std::string peer_address_;
   net::FormerAddresses former_addresses_;
   std::string client_address_;

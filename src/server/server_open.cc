@@ -57,6 +57,7 @@ Status Server::lock_directory() {
   const std::string directory = config_.node_directory();
   WALRUS_TRY(disk_.make_durable_directories(directory));
   WALRUS_ASSIGN(lock_, take_lock(disk_, directory));
+  WALRUS_ASSIGN(test_copy_, claim_test_copy(disk_, config_));
   WALRUS_ASSIGN(identity_, open_identity(disk_, directory, config_.node_id, Uuid(loop_.random(), loop_.random())));
   WALRUS_TRY(disk_.sync_directory(directory));
   WALRUS_ASSIGN(wal_lock_, place_wals(disk_, config_, identity_));
@@ -83,14 +84,13 @@ Status Server::bind_ports() {
 }
 
 Status Server::open_node() {
-  WALRUS_ASSIGN(std::string test_copy, test_copy_name(disk_, config_));
   const net::PeerIdentity self{.cluster_id = identity_.cluster_id,
                                .node_id = config_.node_id,
                                .disk_id = identity_.disk_id,
                                .boot_id = Uuid(loop_.random(), loop_.random()),
                                .peer_address = peer_address_,
                                .metadata_level = config_.max_metadata_level,
-                               .test_copy = std::move(test_copy)};
+                               .test_copy = test_copy_};
   const auto check = [this](NodeId node, const Uuid& disk_id, std::uint32_t level) {
     return node::check_against_node_table(*node_->view(), node, disk_id, level);
   };
@@ -141,7 +141,7 @@ Status Server::open_bucket(const metadata::View* stored) {
   WALRUS_ASSIGN(auto backend, object_store::open_backend(config_.bucket));
   bucket_ = std::make_unique<object_store::BucketThreads>(std::move(backend));
   node_->use_bucket(admin_loop_, std::bind_front(&object_store::BucketThreads::bucket_for, bucket_.get()),
-                    backup_options(config_));
+                    backup_options(config_, !test_copy_.empty()));
   return {};
 }
 

@@ -33,7 +33,7 @@ Status assign_rack(Config& config, const std::string& value) {
 }
 
 Status assign_test_copy(Config& config, const std::string& value) {
-  if (!value.empty() && !protocol::valid_topic_name(value)) {
+  if (!protocol::valid_topic_name(value)) {
     return fail(ErrorCode::kInvalidArgument, "a test copy is named by 1 to 249 bytes of UTF-8 without blanks");
   }
   config.test_copy = value;

@@ -143,6 +143,7 @@ std::string metrics_json(const NodeMetrics& metrics) {
                {"peers", peers_json(raft.peers)},
                {"voters", metrics.voters},
                {"cluster_id", metrics.cluster_id.is_nil() ? Json(nullptr) : Json(metrics.cluster_id.hex())},
+               {"test_copy", metrics.test_copy},
                {"metadata_version", metrics.metadata_version},
                {"metadata_level", metrics.metadata_level},
                {"known_metadata_level", metadata::kKnownLevel},

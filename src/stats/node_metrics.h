@@ -29,6 +29,7 @@ namespace walrus::stats {
 struct NodeMetrics {
   raft::Metrics raft;
   Uuid cluster_id;  ///< nil: not known yet
+  std::string test_copy = {};
   std::uint64_t metadata_version = 0;
   std::uint32_t metadata_level = 0;  ///< of the cluster
   metadata::Usage metadata_usage = {};

@@ -113,6 +113,13 @@ class VolumeMistakes(NodeCase):
         self.start_on(self.nodes[2], self.folder)
         self.cli(self.nodes[0], "status", "--wait", "60")
 
+    def test_status_tells_a_test_copy_from_the_node_whose_address_it_has(self):
+        self.kill(self.nodes[2])
+        shutil.copytree(self.folder / "node_3", self.folder / "copy/node_3")
+        self.nodes[2].folder = self.folder / "copy"
+        self.launch(self.nodes[2], "--shards", "1", "--test-copy", "trial")
+        until(lambda: "node 3 runs the test copy trial" in self.try_cli(self.nodes[0], "status").stdout, "status names the copy")
+
     def test_a_node_follows_a_leader_that_joined_while_it_was_down(self):
         self.kill(self.nodes[0])
         running = [*self.nodes[1:], self.start("--shards", "1", number=4, first=self.nodes[1])]
@@ -191,6 +198,34 @@ class VolumeMistakes(NodeCase):
         self.assertNotIn(f":{copy.raft_port}", self.cli(self.nodes[0], "node", "list", "--json"))
         self.kill(copy)
         self.launch(self.node(3), "--shards", "1").wait_until_ready()
+
+
+class CopyOfOneNode(NodeCase):
+    def test_it_leaves_the_log_and_the_bucket_of_its_original_alone(self):
+        bucket = self.folder / "bucket"
+        bucket.mkdir()
+        flags = "--shards", "1", "--bucket", bucket, "--backup-interval-s", "1", "--wal-dir"
+        original = self.start(*flags, self.folder / "wal")
+        self.cli(original, "topic", "create", "logs", "segment_entries=1")
+        self.cli(original, "put", "logs", "1")
+        self.cli(original, "bucket", "checkpoint")
+        original.process.kill()
+        original.process.wait()
+        objects = {path: path.stat().st_mtime_ns for path in bucket.rglob("*")}
+        shutil.copytree(self.folder / "node_1", self.folder / "copy/node_1", symlinks=True)
+        copy = self.node(1)
+        copy.folder = self.folder / "copy"
+        copy.start(WALRUSD, copy, [*flags, self.folder / "wal", "--test-copy", "trial"])
+        self.assertNotEqual(copy.process.wait(60), 0)
+
+        shutil.copytree(self.folder / "wal", self.folder / "copy/wal")
+        self.await_log(self.launch(copy, *flags, self.folder / "copy/wal", "--test-copy", "trial"), "is ready")
+        for value in "234":
+            self.cli(copy, "put", "logs", value)
+        self.assertIn("never writes", self.try_cli(copy, "bucket", "checkpoint").stderr)
+        self.assertIn("is only read", self.cli(copy, "status", "--wait", "60"))
+        self.assertEqual(Client([copy]).values("logs"), [1, 2, 3, 4])
+        self.assertEqual({path: path.stat().st_mtime_ns for path in bucket.rglob("*")}, objects)
 
 
 class TwoOfFiveDown(NodeCase):

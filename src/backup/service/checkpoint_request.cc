@@ -41,6 +41,7 @@ io::Flow<Result<std::string>> await_checkpoint(const Context& context, io::TimeP
 }  // namespace
 
 io::Flow<Result<std::string>> request_checkpoint(const Context& context, io::Duration timeout) {
+  if (context.options.only_reads) co_return fail(ErrorCode::kRefused, "a test copy never writes to the bucket");
   if (context.metadata.view()->backup().state.drill()) {
     co_return fail(ErrorCode::kRefused, "this is a drill, which never writes to the bucket");
   }

@@ -69,6 +69,10 @@ io::Flow<> report_no_bucket(io::Loop& loop, metadata::MetadataClient& metadata, 
 }
 
 NodeBackup::NodeBackup(Context context) : context_(std::move(context)) {
+  if (context_.options.only_reads) {
+    reporting_.start(report_no_bucket(context_.loop, context_.metadata, context_.options.self));
+    return;
+  }
   reporting_.start(keep_reporting());
   timeline_.start(keep_timeline());
   checkpointing_.start(keep_checkpointing());

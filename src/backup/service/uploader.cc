@@ -157,7 +157,7 @@ void Uploader::find_copies(const metadata::View& view, const metadata::Partition
 
 bool Uploader::may_write(const metadata::View& view) const {
   const metadata::BackupState& state = view.backup().state;
-  return !state.drill() && state.location() == context_.options.location &&
+  return !state.drill() && !context_.options.only_reads && state.location() == context_.options.location &&
          metadata::reaches_bucket(view, context_.options.self);
 }
 
