@@ -32,9 +32,10 @@ inline std::shared_ptr<Sink> submit(SimCluster& cluster, NodeId node, const std:
   return sink;
 }
 
-inline std::string ask(SimCluster& cluster, NodeId node, const std::string& text) {
+inline std::string ask(SimCluster& cluster, NodeId node, const std::string& text,
+                       io::Duration timeout = std::chrono::seconds(30)) {
   const auto sink = submit(cluster, node, text);
-  cluster.world().run_until([&] { return sink->text.has_value(); }, std::chrono::seconds(30));
+  cluster.world().run_until([&] { return sink->text.has_value(); }, timeout);
   return sink->text.value_or("ERR nothing");
 }
 

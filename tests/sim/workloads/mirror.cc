@@ -17,6 +17,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
+constexpr auto kInsistFor = 240s;
 const std::string kLocalValue = "written-to-the-standby";
 
 class MirrorWorkload : public Workload {
@@ -77,14 +78,14 @@ class MirrorWorkload : public Workload {
       submit(standby_, up[random().below(up.size())], request);
   }
   /// Repeats the request until the reply is OK and contains `wanted`.
-  std::string insist(const std::string& request, std::string_view wanted = {}) {
+  std::string insist(const std::string& request, std::string_view wanted = {}, io::Duration timeout = 30s) {
     const auto attempt = [&] {
       skip_stopped();
       const std::vector<NodeId> up = standby_.up();
-      const std::string reply = ask(standby_, up[random().below(up.size())], request);
+      const std::string reply = ask(standby_, up[random().below(up.size())], request, timeout);
       return reply.starts_with("OK") && reply.contains(wanted) ? "" : fmt::format("L1: {}: {}", request, reply);
     };
-    return run_.until_none(attempt, 240s, 1s);
+    return run_.until_none(attempt, kInsistFor, 1s);
   }
 
   /// After a skip, deleted keys may differ. A forced promotion that was cut short has left its topic halted.
@@ -98,7 +99,10 @@ class MirrorWorkload : public Workload {
     }
     const std::string_view complete = R"("complete":true)";
     std::string wrong = insist("MIRROR VERIFY mirror=m wait=5000", complete);
-    if (wrong.empty() && skipped_.empty()) wrong = insist("MIRROR VERIFY mirror=m wait=5000 records=1", complete);
+    // The scan downloads each evicted segment, and a second attempt would begin again.
+    if (wrong.empty() && skipped_.empty()) {
+      wrong = insist("MIRROR VERIFY mirror=m wait=5000 records=1", complete, kInsistFor);
+    }
     before_promotion_ = standby_.newest_view();
     return wrong.empty() ? insist("MIRROR PROMOTE mirror=m wait=20000") : wrong;
   }
