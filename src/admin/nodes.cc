@@ -1,6 +1,6 @@
 #include "admin/nodes.h"
 
-#include <fmt/ranges.h>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <ranges>
@@ -22,20 +22,35 @@ Status name_node(const metadata::View& view, NodeId id, auto& command) {
   return {};
 }
 
-void add_segment(const metadata::View& view, const metadata::SegmentInfo& segment, std::size_t wanted,
-                 std::size_t lasting_nodes, std::map<NodeId, NodeLoad>& loads) {
+/// How many nodes are neither removed nor draining, and how many of those are up.
+struct NodeCounts {
+  std::size_t lasting = 0;
+  std::size_t staying = 0;
+};
+
+void add_segment(const metadata::View& view, const metadata::SegmentInfo& segment, std::size_t wanted, NodeCounts nodes,
+                 std::map<NodeId, NodeLoad>& loads) {
   const auto lasts = [&view](NodeId id) {
     const metadata::NodeInfo* const node = view.find_node(id);
     return node != nullptr && node->state != metadata::NodeState::kRemoved && !node->draining;
   };
-  const bool is_everywhere =
-      lasting_nodes <= wanted && std::cmp_equal(std::ranges::count_if(segment.replicas, lasts), lasting_nodes);
+  const auto stays = [&view](NodeId id) { return view.stays(id); };
+  // Each of these nodes has the segment, and without the replica they are too few.
+  const auto has_no_target = [&](NodeId replica, std::size_t count, const auto& is_counted) {
+    return count <= wanted && std::cmp_equal(std::ranges::count_if(segment.replicas, is_counted), count) &&
+           (count < wanted || is_counted(replica));
+  };
   if (!segment.sealed()) ++loads[segment.leader].leads;
   for (const NodeId replica : segment.replicas) {
     NodeLoad& load = loads[replica];
     ++load.replicas;
-    if (is_everywhere && (lasting_nodes < wanted || lasts(replica))) ++load.stranded;
-    if (metadata::is_lost_without(view, segment, replica)) ++load.last_replicas;
+    const bool is_last = metadata::is_lost_without(view, segment, replica);
+    if (is_last) ++load.last_replicas;
+    if (has_no_target(replica, nodes.lasting, lasts)) {
+      ++load.stranded;
+    } else if (has_no_target(replica, nodes.staying, stays) || (is_last && !view.is_up(replica))) {
+      ++load.waiting;
+    }
     if (!segment.sealed()) continue;
     load.records += segment.end - segment.base;
     load.bytes += segment.bytes;
@@ -43,7 +58,7 @@ void add_segment(const metadata::View& view, const metadata::SegmentInfo& segmen
 }
 
 void add_move_effects(const NodeLoad& load, std::vector<std::string>& effects) {
-  if (load.replicas == load.stranded) return;
+  if (load.movable() == 0) return;
   const auto& moves = load.moves;
   const std::string space =
       !moves              ? "It is not known yet whether those have the space."
@@ -52,20 +67,16 @@ void add_move_effects(const NodeLoad& load, std::vector<std::string>& effects) {
           ? "They have the space."
           : fmt::format("They may have space for only {} % of that. Copying stops where writers need the space.",
                         100 * moves->fitting / moves->bytes);
-  effects.push_back(fmt::format("Replicas that move to other nodes: {}. {}", load.replicas - load.stranded, space));
+  effects.push_back(fmt::format("Replicas that move to other nodes: {}. {}", load.movable(), space));
 }
 
-void add_down_nodes(const metadata::View& view, NodeId node, std::vector<std::string>& effects) {
-  std::size_t others_up = 0;
-  std::vector<NodeId> down;
-  for (const auto& [id, other] : view.nodes()) {
-    if (id != node && other.state == metadata::NodeState::kDown) down.push_back(id);
-    if (id != node && other.state == metadata::NodeState::kUp) ++others_up;
+/// Returns whether a node is down.
+bool add_down_nodes(const metadata::View& view, std::vector<std::string>& effects) {
+  const std::size_t before = effects.size();
+  for (const auto& [id, node] : view.nodes()) {
+    if (node.state == metadata::NodeState::kDown) effects.push_back(fmt::format("Node {} is down.", id));
   }
-  if (down.empty()) return;
-  effects.push_back(fmt::format(
-      "Other nodes that are down: {}. Only {} others are up, so replicas may not move until those are back.",
-      fmt::join(down, ", "), others_up));
+  return effects.size() > before;
 }
 
 bool keeps_majority(const metadata::View& view, NodeId removed) {
@@ -94,11 +105,12 @@ void add_rack_effect(const metadata::View& view, NodeId node, std::vector<std::s
 std::map<NodeId, NodeLoad> node_loads(const metadata::View& view) {
   std::map<NodeId, NodeLoad> loads;
   metadata::MoveEstimate estimate(view);
-  const std::size_t lasting_nodes = metadata::count_lasting_nodes(view);
+  const auto staying = std::ranges::count_if(std::views::values(view.nodes()), &metadata::NodeInfo::stays);
+  const NodeCounts nodes{metadata::count_lasting_nodes(view), static_cast<std::size_t>(staying)};
   for (const auto& [name, partition] : view.partitions()) {
     estimate.add(*partition);
     for (const metadata::SegmentInfo& segment : partition->segments.local()) {
-      add_segment(view, segment, partition->topic->replicas_wanted, lasting_nodes, loads);
+      add_segment(view, segment, partition->topic->replicas_wanted, nodes, loads);
     }
   }
   for (auto& [id, load] : loads) load.moves = estimate.without(id);
@@ -106,10 +118,14 @@ std::map<NodeId, NodeLoad> node_loads(const metadata::View& view) {
 }
 
 std::vector<std::string> drain_effects(const metadata::View& view, NodeId node, const NodeLoad& load) {
-  std::vector<std::string> effects{fmt::format("Partitions that get another leader: {}.", load.leads)};
-  add_down_nodes(view, node, effects);
+  std::vector<std::string> effects;
+  const char* const condition = add_down_nodes(view, effects) ? ", once enough nodes are up" : "";
+  effects.push_back(fmt::format("Partitions that get another leader{}: {}.", condition, load.leads));
   add_rack_effect(view, node, effects);
   add_move_effects(load, effects);
+  if (load.waiting > 0) {
+    effects.push_back(fmt::format("Replicas that move only when a node that is down returns: {}.", load.waiting));
+  }
   if (load.stranded > 0) {
     effects.push_back(fmt::format("Replicas that {}, since no other node can take them: {}. A restart needs no drain.",
                                   view.level() >= metadata::kDiskUseLevel ? "stay on the node" : "are dropped",
@@ -130,15 +146,22 @@ std::vector<std::string> removal_effects(const metadata::View& view, NodeId node
         "No majority of the remaining voters is up. So the removal is refused, and with --lose-data the cluster stops "
         "until they are back.");
   }
-  add_down_nodes(view, node, effects);
+  add_down_nodes(view, effects);
   add_rack_effect(view, node, effects);
   if (load.last_replicas > 0) {
     effects.push_back(
-        fmt::format("Segments with records that may be on no other running node: {}. Unless it is drained first, "
+        fmt::format("Segments with records that may be on no other running node: {}. Unless it is {}drained first, "
                     "their partitions can lose records, and stop until `walrus-cli topic recover`.",
-                    load.last_replicas));
+                    load.last_replicas, view.is_up(node) ? "" : "started and "));
   }
   add_move_effects(load, effects);
+  if (view.is_up(node) && load.movable() > 0) {
+    effects.emplace_back("While the node runs, it can be removed only after a drain has moved those.");
+  }
+  if (load.waiting > 0) {
+    effects.push_back(
+        fmt::format("Segments that cannot get their replicas back while nodes are down: {}.", load.waiting));
+  }
   if (load.stranded > 0) {
     effects.push_back(
         fmt::format("Segments that are left with fewer replicas than their topics want: {}.", load.stranded));

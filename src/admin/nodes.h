@@ -21,9 +21,11 @@ struct NodeLoad {
   std::uint64_t records = 0;   ///< in its sealed segments
   std::uint64_t bytes = 0;     ///< of its sealed segments, as stored
   std::uint64_t stranded = 0;  ///< replicas that have nowhere to go: all other nodes have one, and the topic wants more
+  std::uint64_t waiting = 0;   ///< other replicas, which cannot move until a node that is down returns
   std::uint64_t last_replicas = 0;  ///< of segments whose records may be nowhere else
   std::optional<metadata::MoveEstimate::Moves> moves = {};
 
+  std::uint64_t movable() const { return replicas - stranded - waiting; }
   /// A drain has nothing left to move.
   bool is_drained() const { return leads == 0 && replicas == stranded; }
 };
