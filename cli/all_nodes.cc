@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <future>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -54,7 +55,7 @@ client::Options options_for_node(client::Options options, const client::Endpoint
 std::vector<NodeReply> ask_all_nodes(const client::Options& connection) {
   std::vector<NodeReply> replies;
   std::set<std::string> asked;
-  std::set<std::uint64_t> heard;
+  std::map<std::uint64_t, std::set<std::string>> heard;  // for each node id, the clusters that have answered
   std::vector<client::Endpoint> next = connection.endpoints;
   while (!next.empty()) {
     std::vector<std::future<NodeReply>> in_flight;
@@ -66,9 +67,13 @@ std::vector<NodeReply> ask_all_nodes(const client::Options& connection) {
     for (auto& one : in_flight) {
       NodeReply reply = one.get();
       const nlohmann::json metrics = nlohmann::json::parse(reply.metrics, nullptr, false);
-      const bool known = metrics.is_object() && !heard.insert(metrics.value("node_id", std::uint64_t{0})).second;
-      if (known) continue;  // the same node under another name
-      if (metrics.is_object()) named.push_back(metrics.value("nodes", nlohmann::json::array()));
+      if (metrics.is_object()) {
+        const auto id = metrics.value("node_id", std::uint64_t{0});
+        const std::string cluster =
+            metrics.value("cluster_id", nlohmann::json()).dump() + metrics.value("test_copy", "");
+        if (!heard[id].insert(cluster).second) continue;  // the same node under another name
+        named.push_back(metrics.value("nodes", nlohmann::json::array()));
+      }
       replies.push_back(std::move(reply));
     }
     for (const nlohmann::json& nodes : named) {
