@@ -19,6 +19,7 @@
 #include "metadata.pb.h"
 #include "metadata/state/uuid_bytes.h"
 #include "node/node_table.h"
+#include "server/wal_root.h"
 
 namespace walrus::server {
 namespace {
@@ -84,6 +85,26 @@ std::optional<std::uint64_t> last_location(io::Disk& disk, const Config& config,
   return parse_number_file(file, disk.read_file(config.node_directory() + "/" + file).value_or(""));
 }
 
+/// A copied link leads to the original's files. The links of --wal-dir are exempt, since the start replaces them.
+Status check_links(io::Disk& disk, const Config& config) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  const fs::path node = fs::canonical(config.node_directory(), error);
+  for (fs::recursive_directory_iterator entry(node, error), end; !error && entry != end; entry.increment(error)) {
+    std::error_code missing;
+    if (!entry->is_symlink(missing)) continue;
+    const fs::path target = fs::canonical(entry->path(), missing);
+    if (missing || target.string().starts_with(node.string() + "/")) continue;
+    if (entry->path().filename() == "wal" && WalRoot(disk, target.parent_path(), node).has_owner()) continue;
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("--test-copy: {} is a link to {}, which the original may use. Put a copy of that in the "
+                            "link's place, or mount one there",
+                            entry->path().string(), target.string()));
+  }
+  if (error) return fail(ErrorCode::kIo, fmt::format("{}: {}", config.node_directory(), error.message()));
+  return {};
+}
+
 bool is_left_out(const metadata::NodeInfo& member, const net::FormerAddresses& former) {
   return member.state != metadata::NodeState::kRemoved && former.is_banned(member.peer_address);
 }
@@ -128,6 +149,7 @@ Result<std::string> claim_test_copy(io::Disk& disk, const Config& config) {
                             "this machine. Give a copy of it. If it is one, delete {}/{}",
                             directory, config.node_directory(), file));
   }
+  WALRUS_TRY(check_links(disk, config));
   WALRUS_TRY(disk.replace_file(test_copy_path(config), with_checksum(config.test_copy + "\n")));
   return config.test_copy;
 }

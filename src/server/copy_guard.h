@@ -21,7 +21,7 @@
 
 namespace walrus::server {
 
-/// Marks the directory with the name of --test-copy, unless it or its --wal-dir is the original's. Returns the name
+/// Marks the directory with the name of --test-copy, unless it shares files with the original. Returns the name
 /// that it is marked with; empty if there is none. Call it before anything is changed. Blocking.
 Result<std::string> claim_test_copy(io::Disk& disk, const Config& config);
 

@@ -77,8 +77,10 @@ Status copy_or_leave_nothing(io::Disk& disk, const std::string& from, const std:
 }
 
 void warn_of_former_log(const std::string& former, const std::string& now) {
-  log::warn("the write-ahead log is in {} now; you can delete {}, unless another copy of the data directory uses it",
-            now, former);
+  log::warn(
+      "the write-ahead log is in {} now. If this data directory is a copy, its original needs {}; otherwise you can "
+      "delete that",
+      now, former);
 }
 
 }  // namespace

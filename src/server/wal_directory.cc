@@ -146,6 +146,7 @@ class Placement {
     WALRUS_ASSIGN(const bool is_there, disk_.exists(place_of(shard)));
     WALRUS_ASSIGN(const bool has_log, disk_.exists(wal.path()));
     if (!is_there || !has_log || wal.is_at(place_of(shard))) return is_there;
+    if (is_managed_link(wal) && !config_.test_copy.empty()) return true;  // the link leads to the original's log
     if (is_managed_link(wal) && root_of(disk_, wal, config_).pairing() == WalRoot::Pairing::kOtherStart) return true;
     WALRUS_ASSIGN(const bool is_equal, wal.equals(place_of(shard)));
     if (is_equal) return true;

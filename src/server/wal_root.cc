@@ -38,8 +38,8 @@ Status WalRoot::check_owner(const Identity& own) const {
   if (owner->disk_id == own.disk_id) return {};
   return fail(ErrorCode::kIdentityRefused,
               fmt::format("{0} has the write-ahead logs of another data directory (node {1}, disk id {2}) than {3} "
-                          "(disk id {4}). Mount the volumes that belong together. If the data of those logs is lost "
-                          "permanently, delete {0}",
+                          "(disk id {4}). Mount the volumes that belong together. Only if that data directory is "
+                          "permanently lost, delete {0}",
                           path_, owner->node_id, owner->disk_id, node_, own.disk_id));
 }
 

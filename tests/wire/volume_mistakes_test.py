@@ -1,6 +1,7 @@
 """A start without the volume can be undone, and a copy of a cluster leaves its original alone."""
 
 import shutil
+import signal
 import socket
 import struct
 
@@ -120,6 +121,14 @@ class VolumeMistakes(NodeCase):
         self.launch(self.nodes[2], "--shards", "1", "--test-copy", "trial")
         until(lambda: "node 3 runs the test copy trial" in self.try_cli(self.nodes[0], "status").stdout, "status names the copy")
 
+    def test_a_preview_promises_no_move_to_a_node_that_is_down(self):
+        fourth = self.start("--shards", "1", number=4, first=self.nodes[0])
+        self.kill(fourth)
+        until(lambda: "Node 4 is down" in self.cli(self.nodes[0], "node", "drain", "1", "--dry-run"), "node 4 is down")
+        self.cli(self.nodes[0], "topic", "create", "everywhere")
+        self.assertIn("move only when a node that is down returns: 1.", self.cli(self.nodes[0], "node", "drain", "1", "--dry-run"))
+        self.assertIn("while nodes are down: 1.", self.cli(self.nodes[0], "node", "remove", "1", "--dry-run"))
+
     def test_a_node_follows_a_leader_that_joined_while_it_was_down(self):
         self.kill(self.nodes[0])
         running = [*self.nodes[1:], self.start("--shards", "1", number=4, first=self.nodes[1])]
@@ -226,6 +235,32 @@ class CopyOfOneNode(NodeCase):
         self.assertIn("is only read", self.cli(copy, "status", "--wait", "60"))
         self.assertEqual(Client([copy]).values("logs"), [1, 2, 3, 4])
         self.assertEqual({path: path.stat().st_mtime_ns for path in bucket.rglob("*")}, objects)
+
+    def test_it_is_refused_with_a_link_to_the_records_of_its_original(self):
+        (self.folder / "node_1").mkdir()
+        (self.folder / "large").mkdir()
+        (self.folder / "node_1/topics").symlink_to(self.folder / "large")
+        self.start("--shards", "1")
+        shutil.copytree(self.folder / "node_1", self.folder / "copy/node_1", symlinks=True)
+        copy = self.node(1)
+        copy.folder = self.folder / "copy"
+        copy.start(WALRUSD, copy, ["--shards", "1", "--test-copy", "trial"])
+        self.addCleanup(copy.process.kill)
+        self.assertEqual(copy.process.wait(60), 3)
+
+    def test_it_takes_its_own_log_while_the_original_goes_on(self):
+        original = self.start("--shards", "1", "--wal-dir", self.folder / "wal")
+        self.cli(original, "topic", "create", "logs")
+        self.cli(original, "put", "logs", "1")
+        self.freeze(original)
+        for directory in "node_1", "wal":
+            shutil.copytree(self.folder / directory, self.folder / "copy" / directory, symlinks=True)
+        original.process.send_signal(signal.SIGCONT)
+        self.cli(original, "put", "logs", "2")
+        copy = self.node(1)
+        copy.folder = self.folder / "copy"
+        self.await_log(self.launch(copy, "--shards", "1", "--wal-dir", self.folder / "copy/wal", "--test-copy", "trial"), "is ready")
+        self.assertEqual([Client([node]).values("logs") for node in (copy, original)], [[1], [1, 2]])
 
 
 class TwoOfFiveDown(NodeCase):
