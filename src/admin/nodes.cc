@@ -119,12 +119,14 @@ std::map<NodeId, NodeLoad> node_loads(const metadata::View& view) {
 
 std::vector<std::string> drain_effects(const metadata::View& view, NodeId node, const NodeLoad& load) {
   std::vector<std::string> effects;
-  const char* const condition = add_down_nodes(view, effects) ? ", once enough nodes are up" : "";
+  const char* const condition =
+      add_down_nodes(view, effects) && load.leads > 0 ? ", if the nodes that are up can hold a quorum" : "";
   effects.push_back(fmt::format("Partitions that get another leader{}: {}.", condition, load.leads));
   add_rack_effect(view, node, effects);
   add_move_effects(load, effects);
   if (load.waiting > 0) {
-    effects.push_back(fmt::format("Replicas that move only when a node that is down returns: {}.", load.waiting));
+    effects.push_back(fmt::format(
+        "Replicas that move only when a node that is down returns: {}. New segments can add to them.", load.waiting));
   }
   if (load.stranded > 0) {
     effects.push_back(fmt::format("Replicas that {}, since no other node can take them: {}. A restart needs no drain.",
@@ -139,8 +141,12 @@ std::vector<std::string> removal_effects(const metadata::View& view, NodeId node
   const auto left = std::ranges::count_if(nodes, [node](const metadata::NodeInfo& other) {
     return other.id != node && other.state != metadata::NodeState::kRemoved;
   });
-  std::vector<std::string> effects{
-      fmt::format("Nodes that are left: {}.{}", left, left < 3 ? " Then the cluster survives no failure." : "")};
+  const auto left_up = std::ranges::count_if(std::views::keys(view.nodes()),
+                                             [&](NodeId other) { return other != node && view.is_up(other); });
+  const char* const risk = left < 3      ? " Then the cluster survives no failure."
+                           : left_up < 3 ? " Until more of them are up, the cluster survives no failure."
+                                         : "";
+  std::vector<std::string> effects{fmt::format("Nodes that are left: {}.{}", left, risk)};
   if (!keeps_majority(view, node)) {
     effects.emplace_back(
         "No majority of the remaining voters is up. So the removal is refused, and with --lose-data the cluster stops "
