@@ -24,6 +24,8 @@
 namespace walrus::server {
 namespace {
 
+namespace fs = std::filesystem;
+
 using Addresses = std::set<std::string>;
 
 Result<Addresses> read_former_addresses(io::Disk& disk, const std::string& path) {
@@ -71,7 +73,7 @@ std::uint64_t location_of(io::Disk& disk, const std::string& directory) {
   (void)::stat(directory.c_str(), &status);
   std::error_code ignored;
   return crc32c(fmt::format("{} {} {}", disk.read_file("/etc/machine-id").value_or(""),
-                            std::filesystem::canonical(directory, ignored).string(), status.st_ino));
+                            fs::canonical(directory, ignored).string(), status.st_ino));
 }
 
 /// The directories whose location is noted, by the name of the file that has it.
@@ -85,23 +87,35 @@ std::optional<std::uint64_t> last_location(io::Disk& disk, const Config& config,
   return parse_number_file(file, disk.read_file(config.node_directory() + "/" + file).value_or(""));
 }
 
-/// A copied link leads to the original's files. The links of --wal-dir are exempt, since the start replaces them.
-Status check_links(io::Disk& disk, const Config& config) {
-  namespace fs = std::filesystem;
-  std::error_code error;
-  const fs::path node = fs::canonical(config.node_directory(), error);
-  for (fs::recursive_directory_iterator entry(node, error), end; !error && entry != end; entry.increment(error)) {
-    std::error_code missing;
-    if (!entry->is_symlink(missing)) continue;
-    const fs::path target = fs::canonical(entry->path(), missing);
-    if (missing || target.string().starts_with(node.string() + "/")) continue;
-    if (entry->path().filename() == "wal" && WalRoot(disk, target.parent_path(), node).has_owner()) continue;
+/// The start replaces such a link, and only reads the log that it leads to.
+bool is_link_to_wal_dir(io::Disk& disk, const fs::path& link, const Config& config) {
+  std::error_code no_link;
+  const fs::path target = link.parent_path() / fs::read_symlink(link, no_link);
+  return link.filename() == "wal" && WalRoot(disk, target.parent_path(), config.node_directory()).has_owner();
+}
+
+/// Fails if a link in the directory may lead to the original's files.
+Status check_links(io::Disk& disk, const Config& config, const std::string& directory) {
+  const auto refuse = [](const fs::path& link, const std::string& what) {
     return fail(ErrorCode::kInvalidArgument,
-                fmt::format("--test-copy: {} is a link to {}, which the original may use. Put a copy of that in the "
-                            "link's place, or mount one there",
-                            entry->path().string(), target.string()));
+                fmt::format("--test-copy: {} is {}, which the original may use. Put a real copy in its place",
+                            link.string(), what));
+  };
+  std::error_code error;
+  const fs::path root = fs::canonical(directory, error);
+  if (error == std::errc::no_such_file_or_directory) return {};
+  for (fs::recursive_directory_iterator entry(root, error), end; !error && entry != end; entry.increment(error)) {
+    std::error_code missing;
+    if (entry->is_symlink(missing)) {
+      const std::string target = fs::canonical(entry->path(), missing);
+      if (missing || target.starts_with(root.string() + "/") || is_link_to_wal_dir(disk, *entry, config)) continue;
+      return refuse(*entry, "a link to " + target);
+    }
+    if (entry->is_regular_file(missing) && entry->hard_link_count(missing) > 1) {
+      return refuse(*entry, "a hard link to a file");
+    }
   }
-  if (error) return fail(ErrorCode::kIo, fmt::format("{}: {}", config.node_directory(), error.message()));
+  if (error) return fail(ErrorCode::kIo, fmt::format("{}: {}", directory, error.message()));
   return {};
 }
 
@@ -149,7 +163,7 @@ Result<std::string> claim_test_copy(io::Disk& disk, const Config& config) {
                             "this machine. Give a copy of it. If it is one, delete {}/{}",
                             directory, config.node_directory(), file));
   }
-  WALRUS_TRY(check_links(disk, config));
+  for (const auto& [file, directory] : located_directories(config)) WALRUS_TRY(check_links(disk, config, directory));
   WALRUS_TRY(disk.replace_file(test_copy_path(config), with_checksum(config.test_copy + "\n")));
   return config.test_copy;
 }

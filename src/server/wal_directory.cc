@@ -214,10 +214,11 @@ class Placement {
     if (root_.pairing() != WalRoot::Pairing::kSameStart && !is_linked_to_root_ && !logs.empty()) {
       return fail(
           ErrorCode::kIdentityRefused,
-          fmt::format("{0} has write-ahead logs from an earlier time, or of another copy of the data directory. "
-                      "Give an empty --wal-dir, or delete {0} if no copy needs it. Keep the current logs, which "
-                      "{1}/shard_*/wal leads to",
-                      root, node_));
+          fmt::format(
+              "{0} has write-ahead logs from an earlier time, or of another copy of the data directory. "
+              "Give an empty --wal-dir, or delete {0} if no other data directory uses it. Keep the current logs, which "
+              "{1}/shard_*/wal leads to",
+              root, node_));
     }
     for (const std::uint64_t shard : logs) {
       if (shards_.contains(shard)) WALRUS_TRY(root_.check_log(place_of(shard), shard));

@@ -1,5 +1,6 @@
 """A start without the volume can be undone, and a copy of a cluster leaves its original alone."""
 
+import os
 import shutil
 import signal
 import socket
@@ -236,17 +237,19 @@ class CopyOfOneNode(NodeCase):
         self.assertEqual(Client([copy]).values("logs"), [1, 2, 3, 4])
         self.assertEqual({path: path.stat().st_mtime_ns for path in bucket.rglob("*")}, objects)
 
-    def test_it_is_refused_with_a_link_to_the_records_of_its_original(self):
-        (self.folder / "node_1").mkdir()
-        (self.folder / "large").mkdir()
-        (self.folder / "node_1/topics").symlink_to(self.folder / "large")
-        self.start("--shards", "1")
-        shutil.copytree(self.folder / "node_1", self.folder / "copy/node_1", symlinks=True)
-        copy = self.node(1)
-        copy.folder = self.folder / "copy"
-        copy.start(WALRUSD, copy, ["--shards", "1", "--test-copy", "trial"])
-        self.addCleanup(copy.process.kill)
-        self.assertEqual(copy.process.wait(60), 3)
+    def test_it_is_refused_with_links_to_the_files_of_its_original(self):
+        self.freeze(self.start("--shards", "1", "--wal-dir", self.folder / "wal"))
+        linked = {"node_1/topics": os.symlink, "node_1/identity": os.link, "wal/node_1/shard_0": os.symlink}
+        for number, (path, link) in enumerate(linked.items()):
+            copy = self.node(1)
+            copy.folder = self.folder / f"copy{number}"
+            for directory in "node_1", "wal":
+                shutil.copytree(self.folder / directory, copy.folder / directory, symlinks=True)
+            (copy.folder / path).rename(copy.folder / "replaced")
+            link(self.folder / path, copy.folder / path)
+            copy.start(WALRUSD, copy, ["--shards", "1", "--wal-dir", copy.folder / "wal", "--test-copy", "trial"])
+            self.addCleanup(copy.process.kill)
+            self.assertEqual(copy.process.wait(60), 3, path)
 
     def test_it_takes_its_own_log_while_the_original_goes_on(self):
         original = self.start("--shards", "1", "--wal-dir", self.folder / "wal")
