@@ -154,7 +154,7 @@ Status ban_addresses(io::Disk& disk, const Config& config, const net::PeerIdenti
 }  // namespace
 
 Result<std::string> claim_test_copy(io::Disk& disk, const Config& config) {
-  WALRUS_ASSIGN(const std::string saved, read_test_copy(disk, config));
+  WALRUS_ASSIGN(std::string saved, read_test_copy(disk, config));
   if (config.test_copy.empty() || config.test_copy == saved) return saved;
   for (const auto& [file, directory] : located_directories(config)) {
     if (last_location(disk, config, file) != location_of(disk, directory)) continue;
