@@ -18,6 +18,7 @@ ROOT_PASSWORD = "root's password"
 
 class NodeCase(unittest.TestCase):
     def setUp(self):
+        self.awaited = []
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.login = []  # flags of each call of walrus-cli
 
@@ -39,7 +40,12 @@ class NodeCase(unittest.TestCase):
         ended = process.poll()
         process.kill()
         process.wait()
-        self.assertIn(ended, (None, 0, -signal.SIGKILL), self.log(node))
+        if process not in self.awaited:
+            self.assertIn(ended, (None, 0, -signal.SIGKILL), self.log(node))
+
+    def await_exit(self, node, code):
+        self.assertEqual(node.process.wait(60), code, self.log(node))
+        self.awaited.append(node.process)
 
     def log(self, node):
         return (self.folder / f"log{node.number}").read_text(errors="replace")

@@ -59,6 +59,7 @@ class Placement(NodeCase):
         self.start("--shards", "1", number=4, first=self.first)
         until(lambda: all(sorted(one["replicas"]) == [1, 2, 4] for one in self.segments("orders")), "they have moved")
         self.cli(self.first, "node", "remove", "3")
+        self.await_exit(self.nodes[2], 4)
         self.assertEqual(self.client.values("orders"), list(range(10)))
 
     def test_each_topic_is_even_after_a_rolling_restart(self):
