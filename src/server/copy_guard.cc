@@ -19,6 +19,7 @@
 #include "metadata.pb.h"
 #include "metadata/state/uuid_bytes.h"
 #include "node/node_table.h"
+#include "server/wal_directory.h"
 #include "server/wal_root.h"
 
 namespace walrus::server {
@@ -79,7 +80,7 @@ std::uint64_t location_of(io::Disk& disk, const std::string& directory) {
 /// The directories whose location is noted, by the name of the file that has it.
 std::map<std::string, std::string> located_directories(const Config& config) {
   std::map<std::string, std::string> directories{{"location", config.node_directory()}};
-  if (!config.wal_dir.empty()) directories["wal_location"] = fmt::format("{}/node_{}", config.wal_dir, config.node_id);
+  if (!config.wal_dir.empty()) directories["wal_location"] = wal_root(config);
   return directories;
 }
 

@@ -42,12 +42,6 @@ bool is_below(const std::string& path, const std::string& directory) {
   return std::mismatch(outer.begin(), outer.end(), inner.begin(), inner.end()).first == outer.end();
 }
 
-/// <wal-dir>/node_<id>. Absolute, since links lead there.
-std::string wal_root(const Config& config) {
-  std::error_code ignored;
-  return (fs::absolute(config.wal_dir, ignored) / fmt::format("node_{}", config.node_id)).string();
-}
-
 Result<std::set<std::uint64_t>> shards_in(io::Disk& disk, const std::string& directory) {
   std::set<std::uint64_t> shards;
   WALRUS_ASSIGN(const auto names, disk.list(directory));
@@ -266,6 +260,11 @@ Status check_wal_links(io::Disk& disk, const Config& config) {
     WALRUS_TRY(WalCheck(disk, node, own.disk_id).check_end(wal.target(), shard));
   }
   return {};
+}
+
+std::string wal_root(const Config& config) {
+  std::error_code ignored;
+  return (fs::absolute(config.wal_dir, ignored) / fmt::format("node_{}", config.node_id)).string();
 }
 
 std::string wal_volume(const Config& config) {

@@ -28,4 +28,7 @@ Status check_wal_links(io::Disk& disk, const Config& config);
 /// For node::Options::wal_volume: empty without --wal-dir, and if that is on the volume of the data.
 std::string wal_volume(const Config& config);
 
+/// <wal-dir>/node_<id>. Absolute, since links lead there.
+std::string wal_root(const Config& config);
+
 }  // namespace walrus::server
