@@ -95,7 +95,7 @@ bool is_link_to_wal_dir(io::Disk& disk, const fs::path& link, const Config& conf
   return link.filename() == "wal" && WalRoot(disk, target.parent_path(), config.node_directory()).has_owner();
 }
 
-/// Fails if a link in the directory may lead to the original's files.
+/// Fails if a link in the directory, or on the way to it, may lead to the original's files.
 Status check_links(io::Disk& disk, const Config& config, const std::string& directory) {
   const auto refuse = [](const fs::path& link, const std::string& what) {
     return fail(ErrorCode::kInvalidArgument,
@@ -105,6 +105,13 @@ Status check_links(io::Disk& disk, const Config& config, const std::string& dire
   std::error_code error;
   const fs::path root = fs::canonical(directory, error);
   if (error == std::errc::no_such_file_or_directory) return {};
+  for (fs::path part; const fs::path& name : fs::path(directory)) {
+    if (std::error_code missing; !fs::is_symlink(part /= name, missing)) continue;
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("--test-copy: {} is a link, and leads to {}, which the original may use. Put a real copy "
+                            "in its place, or give the copy's path without links",
+                            part.string(), root.string()));
+  }
   for (fs::recursive_directory_iterator entry(root, error), end; !error && entry != end; entry.increment(error)) {
     std::error_code missing;
     if (entry->is_symlink(missing)) {
@@ -154,6 +161,12 @@ Status ban_addresses(io::Disk& disk, const Config& config, const net::PeerIdenti
 
 }  // namespace
 
+Status check_test_copy_links(io::Disk& disk, const Config& config) {
+  if (config.test_copy.empty() || read_test_copy(disk, config) == config.test_copy) return {};
+  for (const auto& [file, directory] : located_directories(config)) WALRUS_TRY(check_links(disk, config, directory));
+  return {};
+}
+
 Result<std::string> claim_test_copy(io::Disk& disk, const Config& config) {
   WALRUS_ASSIGN(std::string saved, read_test_copy(disk, config));
   if (config.test_copy.empty() || config.test_copy == saved) return saved;
@@ -164,7 +177,6 @@ Result<std::string> claim_test_copy(io::Disk& disk, const Config& config) {
                             "this machine. Give a copy of it. If it is one, delete {}/{}",
                             directory, config.node_directory(), file));
   }
-  for (const auto& [file, directory] : located_directories(config)) WALRUS_TRY(check_links(disk, config, directory));
   WALRUS_TRY(disk.replace_file(test_copy_path(config), with_checksum(config.test_copy + "\n")));
   return config.test_copy;
 }

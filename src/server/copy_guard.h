@@ -21,8 +21,11 @@
 
 namespace walrus::server {
 
-/// Marks the directory with the name of --test-copy, unless it shares files with the original. Returns the name
-/// that it is marked with; empty if there is none. Call it before anything is changed. Blocking.
+/// Fails if the directories of a new test copy may share files with the original. Call it before they are locked: a
+/// shared lock would hide the cause. Blocking.
+Status check_test_copy_links(io::Disk& disk, const Config& config);
+/// Marks the directory with the name of --test-copy, unless it is the original's. Returns the name that it is marked
+/// with; empty if there is none. Call it before anything is changed. Blocking.
 Result<std::string> claim_test_copy(io::Disk& disk, const Config& config);
 
 /// `stored` is null if the metadata cannot be read. `disk` outlives `former`. Blocking.

@@ -139,6 +139,7 @@ Result<std::string> force_new_cluster(const Config& config) {
   const std::string directory = config.node_directory();
   WALRUS_ASSIGN(const bool there, disk.exists(directory + "/identity"));
   if (!there) return fail(ErrorCode::kNotFound, directory + " holds no node: give its --data-dir and --node-id");
+  WALRUS_TRY(check_test_copy_links(disk, config));
   WALRUS_ASSIGN(const auto lock, disk.lock(directory + "/lock"));
   WALRUS_TRY(claim_test_copy(disk, config));
   WALRUS_TRY(check_wal_links(disk, config));

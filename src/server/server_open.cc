@@ -55,6 +55,7 @@ std::expected<std::unique_ptr<Server>, StartFailure> Server::open(const Config& 
 Status Server::lock_directory() {
   connections_->next_id->store(static_cast<std::uint64_t>(loop_.wall_ms()) * kConnectionIdsPerMs);
   const std::string directory = config_.node_directory();
+  WALRUS_TRY(check_test_copy_links(disk_, config_));
   WALRUS_TRY(disk_.make_durable_directories(directory));
   WALRUS_ASSIGN(lock_, take_lock(disk_, directory));
   WALRUS_ASSIGN(test_copy_, claim_test_copy(disk_, config_));

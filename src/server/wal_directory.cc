@@ -168,7 +168,11 @@ class Placement {
       return {};
     }
     auto lock = take_lock(disk_, source.path());
-    if (!lock && lock.error().code == ErrorCode::kLocked) return fail(lock.error());
+    if (!lock && lock.error().code == ErrorCode::kLocked) {
+      return fail(ErrorCode::kLocked,
+                  fmt::format("{}, and {} leads there. For a copy of a node, give the copy of its --wal-dir",
+                              lock.error().detail, wal.path()));
+    }
     source_locks_[source.path()] = lock ? *std::move(lock) : nullptr;  // a read-only volume has no writer
     return {};
   }

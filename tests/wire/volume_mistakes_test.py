@@ -239,7 +239,8 @@ class CopyOfOneNode(NodeCase):
 
     def test_it_is_refused_with_links_to_the_files_of_its_original(self):
         self.freeze(self.start("--shards", "1", "--wal-dir", self.folder / "wal"))
-        linked = {"node_1/topics": os.symlink, "node_1/identity": os.link, "wal/node_1/shard_0": os.symlink}
+        linked = {"node_1/topics": os.symlink, "node_1/identity": os.link, "wal/node_1/shard_0": os.symlink,
+                  "node_1": os.symlink, "wal/node_1": os.symlink, "wal": os.symlink}
         for number, (path, link) in enumerate(linked.items()):
             copy = self.node(1)
             copy.folder = self.folder / f"copy{number}"
@@ -247,9 +248,8 @@ class CopyOfOneNode(NodeCase):
                 shutil.copytree(self.folder / directory, copy.folder / directory, symlinks=True)
             (copy.folder / path).rename(copy.folder / "replaced")
             link(self.folder / path, copy.folder / path)
-            copy.start(WALRUSD, copy, ["--shards", "1", "--wal-dir", copy.folder / "wal", "--test-copy", "trial"])
-            self.addCleanup(copy.process.kill)
-            self.assertEqual(copy.process.wait(60), 3, path)
+            self.await_exit(self.launch(copy, "--shards", "1", "--wal-dir", copy.folder / "wal", "--test-copy", "trial"), 3)
+            self.assertRegex(self.log(copy), f"{path} is a (hard )?link")
 
     def test_it_takes_its_own_log_while_the_original_goes_on(self):
         original = self.start("--shards", "1", "--wal-dir", self.folder / "wal")
