@@ -120,7 +120,7 @@ std::map<NodeId, NodeLoad> node_loads(const metadata::View& view) {
 std::vector<std::string> drain_effects(const metadata::View& view, NodeId node, const NodeLoad& load) {
   std::vector<std::string> effects;
   const char* const condition =
-      add_down_nodes(view, effects) && load.leads > 0 ? ", if the nodes that are up can hold a quorum" : "";
+      add_down_nodes(view, effects) && load.leads > 0 ? ", if the other nodes that are up can hold a quorum without this one" : "";
   effects.push_back(fmt::format("Partitions that get another leader{}: {}.", condition, load.leads));
   add_rack_effect(view, node, effects);
   add_move_effects(load, effects);
