@@ -1,5 +1,6 @@
 #include "net/tcp_acceptor.h"
 
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include <cerrno>
@@ -7,6 +8,8 @@
 #include <cstring>
 #include <unistd.h>
 
+#include "base/assert.h"
+#include "base/limits.h"
 #include "base/log.h"
 
 namespace walrus::net {
@@ -18,6 +21,17 @@ namespace {
 
 constexpr int kAcceptsPerTurn = 64;
 constexpr auto kPauseWithoutDescriptors = std::chrono::milliseconds(100);
+
+/// Accepted sockets inherit these options. The last one also ends the retransmission of a reply.
+void set_keep_alive_times(int descriptor) {
+  const auto set = [descriptor](int option, auto time) {
+    const auto value = static_cast<int>(time.count());
+    ::setsockopt(descriptor, IPPROTO_TCP, option, &value, sizeof value);
+  };
+  set(TCP_KEEPIDLE, std::chrono::seconds(limits::kKeepAliveIdle));
+  set(TCP_KEEPINTVL, std::chrono::seconds(limits::kKeepAliveInterval));
+  set(TCP_USER_TIMEOUT, std::chrono::milliseconds(limits::kVanishedAfter));
+}
 
 }  // namespace
 
@@ -66,6 +80,13 @@ TcpAcceptor::TcpAcceptor(asio::io_context& context) : acceptor_(context), pause_
 
 Result<std::unique_ptr<TcpAcceptor>> TcpAcceptor::open(asio::io_context& context, const std::string& host,
                                                        std::uint16_t port) {
+  WALRUS_ASSIGN(std::unique_ptr<TcpAcceptor> self, bind(context, host, port));
+  WALRUS_TRY(self->listen());
+  return self;
+}
+
+Result<std::unique_ptr<TcpAcceptor>> TcpAcceptor::bind(asio::io_context& context, const std::string& host,
+                                                       std::uint16_t port) {
   const std::string address = join_address(host, port);
   error_code error;
   asio::ip::tcp::resolver resolver(context);
@@ -77,14 +98,23 @@ Result<std::unique_ptr<TcpAcceptor>> TcpAcceptor::open(asio::io_context& context
   acceptor.open(endpoint.protocol(), error);
   if (!error) acceptor.set_option(asio::socket_base::reuse_address(true), error);
   if (!error) acceptor.bind(endpoint, error);
-  if (!error) acceptor.listen(asio::socket_base::max_listen_connections, error);
   if (!error) acceptor.non_blocking(true, error);
   if (error) return fail(ErrorCode::kIo, "listen on " + address + ": " + error.message());
+  set_keep_alive_times(acceptor.native_handle());
+  self->address_ = address;
   self->port_ = acceptor.local_endpoint(error).port();
   return self;
 }
 
+Status TcpAcceptor::listen() {
+  error_code error;
+  acceptor_.listen(asio::socket_base::max_listen_connections, error);
+  if (error) return fail(ErrorCode::kIo, "listen on " + address_ + ": " + error.message());
+  return {};
+}
+
 void TcpAcceptor::start(std::move_only_function<void(AcceptedSocket)> accepted) {
+  if (const Status listens = listen(); !listens) fatal(ExitCode::kEnvironment, listens.error().message());
   accepted_ = std::move(accepted);
   await();
 }

@@ -1,7 +1,8 @@
 // Accepts TCP connections on one address and gives them away as bare descriptors, so that any loop can take them over.
 //
 // Happy path: open() binds and listens, start() calls `accepted` for each connection, until stop(). Out of descriptors
-// it waits a moment and tries again; the connection stays in the kernel's queue.
+// it waits a moment and tries again; the connection stays in the kernel's queue. The kernel ends a connection whose
+// other machine has vanished (limits::kVanishedAfter).
 //
 // Loop thread of `context`.
 #pragma once
@@ -49,6 +50,9 @@ class TcpAcceptor {
   /// kIo names the address and the system's reason: in use, not ours, not permitted, not known.
   static Result<std::unique_ptr<TcpAcceptor>> open(boost::asio::io_context& context, const std::string& host,
                                                    std::uint16_t port);
+  /// As open(), but connections are refused until start(), which ends the process if the port is taken by then.
+  static Result<std::unique_ptr<TcpAcceptor>> bind(boost::asio::io_context& context, const std::string& host,
+                                                   std::uint16_t port);
 
   /// The port that is bound; tells which one the system chose for port 0.
   std::uint16_t port() const { return port_; }
@@ -58,12 +62,14 @@ class TcpAcceptor {
 
  private:
   explicit TcpAcceptor(boost::asio::io_context& context);
+  Status listen();
   void await();
   /// Accepts what is in the kernel's queue; false when it has to pause.
   bool accept_some();
 
   boost::asio::ip::tcp::acceptor acceptor_;
   boost::asio::steady_timer pause_;
+  std::string address_;
   std::uint16_t port_ = 0;
   std::move_only_function<void(AcceptedSocket)> accepted_;
 };

@@ -45,6 +45,7 @@ void Server::run(std::function<Result<Config>()> read_again) {
   node_->start();
   peer_acceptor_->start();
   listener_->start();
+  for (const auto& port : kafka_ports_) port->hold(loop_);
   if (admin_listener_) admin_listener_->start();
   security_->certificates().watch(loop_);
   check_join_addresses();

@@ -70,13 +70,13 @@ Status Server::bind_ports() {
   security_->start_providers(disk_);
   WALRUS_ASSIGN(peer_port_, net::TcpAcceptor::open(loop_.context(), config_.raft_host, config_.raft_port));
   WALRUS_ASSIGN(client_port_,
-                net::TcpAcceptor::open(loop_.context(), config_.listening_client_host(), config_.client_port));
+                net::TcpAcceptor::bind(loop_.context(), config_.listening_client_host(), config_.client_port));
   if (config_.admin_port != 0) {
     WALRUS_ASSIGN(admin_port_, net::TcpAcceptor::open(loop_.context(), config_.admin_host, config_.admin_port));
   }
   WALRUS_ASSIGN(kafka_listeners_, kafka_listeners(config_));
   for (const KafkaListener& listener : kafka_listeners_) {
-    WALRUS_ASSIGN(auto acceptor, net::TcpAcceptor::open(loop_.context(), listener.host, listener.port));
+    WALRUS_ASSIGN(auto acceptor, net::TcpAcceptor::bind(loop_.context(), listener.host, listener.port));
     kafka_acceptors_.push_back(std::move(acceptor));
   }
   peer_address_ = config_.peer_address(peer_port_->port());
