@@ -41,6 +41,14 @@ struct Message {
 
 using Reply = std::move_only_function<void(Result<Message>)>;
 
+/// What a transport knows of a node that does not answer.
+struct LinkDiagnosis {
+  /// The node's machine is reached, but refuses the connection or has a process that stands still. A firewall or a
+  /// proxy can look the same.
+  bool process_has_stopped = false;
+  std::string cause = {};  ///< why there is no connection; may be empty
+};
+
 class Transport {
  public:
   /// Called for each message received. For a call, `reply` must be invoked exactly once, from this loop; for a plain
@@ -72,6 +80,8 @@ class Transport {
 
   /// True while a connection to `node` is open and has completed its hello.
   virtual bool connected(NodeId node) const = 0;
+  /// For a node that has left messages unanswered for a second. Call it several times a second.
+  virtual LinkDiagnosis diagnose(NodeId /*node*/) { return {}; }
 };
 
 }  // namespace walrus::io

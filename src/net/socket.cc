@@ -166,6 +166,12 @@ int Socket::unacknowledged() const {
   return ::ioctl(descriptor_, SIOCOUTQ, &bytes) == 0 ? bytes : 0;
 }
 
+bool Socket::retransmits() const {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  return ::getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &size) != 0 || info.tcpi_retransmits > 0;
+}
+
 /// If another connection has reused the descriptor by now, a waiting read may get its empty response too early.
 bool Socket::other_side_has_ended() const { return io::has_hung_up(descriptor_); }
 

@@ -111,6 +111,8 @@ class Socket {
   bool has_unread_bytes() const;
   /// The number of written bytes that the other side's TCP has not acknowledged: a close may lose them.
   int unacknowledged() const;
+  /// TCP is sending bytes again that the other side has not acknowledged in time. Also true if that is not known.
+  bool retransmits() const;
   std::size_t written_bytes() const { return written_bytes_; }
   /// The other side's IP address, as canonical_address() spells it; empty when the connection is gone.
   std::string other_address() const;

@@ -36,6 +36,7 @@ class NewerTransport final : public io::Transport {
     transport_->call_address(host_port, with_unknown_field(std::move(message)), timeout, std::move(reply));
   }
   bool connected(NodeId node) const override { return transport_->connected(node); }
+  io::LinkDiagnosis diagnose(NodeId node) override { return transport_->diagnose(node); }
 
  private:
   std::unique_ptr<io::Transport> transport_;

@@ -28,6 +28,13 @@ bool SimConnection::send(SideName from, SimFrame frame) {
     break_off("a message was lost");
     return true;
   }
+  if (pipe.stall.armed()) return true;
+  if (size > network_.link(sender, receiver).max_bytes || network_.is_blocked(caller(), sides_[kCalled].node)) {
+    pipe.stall = network_.world_.environment().after(limits::kPeerSilenceLimit, [weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->break_off("nothing heard for too long");
+    });
+    return true;
+  }
   pipe.last_arrival =
       std::max(pipe.last_arrival, network_.world_.environment().now() + network_.delay(sender, receiver));
   pipe.bytes += size;

@@ -66,6 +66,7 @@ class SimConnection : public std::enable_shared_from_this<SimConnection> {
     std::size_t bytes = 0;
     TimePoint last_arrival{};
     Timer arrival;
+    Timer stall;  ///< armed once a frame is stuck: ends the connection
   };
   static SideName other(SideName side) { return side == kCaller ? kCalled : kCaller; }
   void arm(SideName from);

@@ -90,6 +90,8 @@ void SimNetwork::cut(NodeId from, NodeId to) {
 
 void SimNetwork::heal(NodeId from, NodeId to) {
   Link& healed = link(from, to);
+  healed.blocked = false;
+  healed.max_bytes = SIZE_MAX;
   if (!healed.cut) return;
   healed.cut = false;
   healed.silence.cancel();
@@ -117,6 +119,11 @@ void SimNetwork::break_connections(NodeId a, NodeId b) {
 bool SimNetwork::is_cut(NodeId from, NodeId to) const {
   const auto found = links_.find(Pair(from, to));
   return found != links_.end() && found->second.cut;
+}
+
+bool SimNetwork::is_blocked(NodeId caller, NodeId called) const {
+  const auto found = links_.find(Pair(caller, called));
+  return found != links_.end() && found->second.blocked;
 }
 
 std::optional<NodeId> SimNetwork::node_at(const std::string& address) const {

@@ -10,6 +10,8 @@
 //           that wait for a reply end with kOutcomeUnknown
 //   cut     nothing arrives any more, and nobody is told. When the link heals before kPeerSilenceLimit, messages in
 //           flight arrive late; else the connections between the two nodes break
+//   block   as a firewall: like a cut, but only for the connections that one node opens to the other
+//   size    a larger message never arrives, and neither does what follows it on its connection, as with a wrong MTU
 //   late    a side of a broken connection hears of it only after a while, and what was in flight to it arrives until
 //           then. The other side may have sent on a new connection before, so messages overtake each other
 //   replay  a message that has arrived comes once more after a while, as if its sender had sent it again; a response to
@@ -79,6 +81,9 @@ class SimNetwork {
   /// Cuts both directions between these nodes and all others known so far.
   void partition(const std::set<NodeId>& side);
   void isolate(NodeId node) { partition({node}); }
+  /// heal() ends these two, but a connection that has stalled stays so until it breaks.
+  void block(NodeId caller, NodeId called) { link(caller, called).blocked = true; }
+  void limit_size(NodeId from, NodeId to, std::size_t max_bytes) { link(from, to).max_bytes = max_bytes; }
   void heal_all();
   /// As a firewall that resets connections: new ones can be made at once.
   void break_connections(NodeId a, NodeId b);
@@ -87,6 +92,7 @@ class SimNetwork {
   void set_admission(std::function<bool(NodeId caller, NodeId called)> admits) { admits_ = std::move(admits); }
 
   bool is_cut(NodeId from, NodeId to) const;
+  bool is_blocked(NodeId caller, NodeId called) const;
   /// Called with each message that is sent, from inside the sender's task: for checkers, and for faults that come with
   /// a certain message. It must not change anything of the run there and then.
   using Observer = std::function<void(const SimSent&)>;
@@ -105,6 +111,8 @@ class SimNetwork {
     Duration delay_high = std::chrono::milliseconds(2);
     double loss = 0;
     bool cut = false;
+    bool blocked = false;
+    std::size_t max_bytes = SIZE_MAX;
     Timer silence;
   };
   using Pair = std::pair<NodeId, NodeId>;

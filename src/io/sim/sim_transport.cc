@@ -78,7 +78,8 @@ void SimPeerLink::connect() {
 void SimPeerLink::finish_connecting() {
   SimNetwork& network = transport_.network_;
   const auto peer = network.node_at(address_);
-  if (peer && (network.is_cut(transport_.node_, *peer) || network.is_cut(*peer, transport_.node_))) {
+  const NodeId self = transport_.node_;
+  if (peer && (network.is_cut(self, *peer) || network.is_cut(*peer, self) || network.is_blocked(self, *peer))) {
     connect_timer_ = transport_.loop_.after(limits::kPeerConnectTimeout, [this] { give_up("no answer"); });
     return;
   }
@@ -212,6 +213,12 @@ void SimTransport::call_address(const std::string& host_port, Message message, D
 bool SimTransport::connected(NodeId node) const {
   const auto found = links_.find(node);
   return found != links_.end() && found->second->connected();
+}
+
+LinkDiagnosis SimTransport::diagnose(NodeId node) {
+  if (network_.is_cut(node_, node) || network_.is_cut(node, node_) || network_.is_blocked(node_, node)) return {};
+  const SimTransport* const other = network_.find(node, channel_);
+  return {.process_has_stopped = other == nullptr || other->loop_.paused() || other->loop_.stopped()};
 }
 
 SimConnection::Side SimTransport::side() {

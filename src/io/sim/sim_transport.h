@@ -77,6 +77,7 @@ class SimTransport final : public Transport {
   void call(NodeId to, Message message, Duration timeout, Reply reply) override;
   void call_address(const std::string& host_port, Message message, Duration timeout, Reply reply) override;
   bool connected(NodeId node) const override;
+  LinkDiagnosis diagnose(NodeId node) override;
 
  private:
   friend class SimNetwork;

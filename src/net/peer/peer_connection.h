@@ -55,6 +55,7 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   void abort(std::string why);
 
   bool is_open() const { return open_; }
+  const Socket& socket() const { return *socket_; }
   bool has_capacity(std::size_t bytes) const {
     return queue_.empty() || queued_bytes_ + bytes <= options_.max_queued_bytes;
   }

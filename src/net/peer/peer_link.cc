@@ -19,6 +19,15 @@ using asio::ip::tcp;
 using boost::system::error_code;
 using protocol::PeerFrameKind;
 
+namespace {
+
+/// Longer than TCP waits before its first retransmission.
+constexpr auto kStallShowsAfter = std::chrono::milliseconds(750);
+/// Longer than the time from one attempt to connect to the evidence of the next.
+constexpr auto kStoppedEvidenceLasts = std::chrono::seconds(2);
+
+}  // namespace
+
 io::Message error_message(const Error& error) {
   peer::ErrorReply reply;
   reply.set_error(static_cast<std::uint32_t>(error.code));
@@ -33,7 +42,7 @@ Result<io::Message> result_of_reply(io::Message message) {
 }
 
 PeerLink::PeerLink(PeerLinkContext& context, NodeId node, std::string address)
-    : context_(context), node_(node), address_(std::move(address)), lookup_(context.loop) {}
+    : context_(context), node_(node), address_(std::move(address)), lookup_(context.loop, *context.known_addresses) {}
 
 void PeerLink::send(io::Message message) { std::ignore = dispatch(0, std::move(message)); }
 
@@ -105,6 +114,16 @@ void PeerLink::close(const std::string& why) {
   retry_at_ = io::TimePoint::max();
 }
 
+/// The kernel of a frozen process still acknowledges what it is sent, so nothing has to be sent again.
+io::LinkDiagnosis PeerLink::diagnose() {
+  const io::TimePoint now = context_.loop.now();
+  const Socket* const socket = connection_ ? &connection_->socket() : connecting_.get();
+  if (socket != nullptr && now - heard_at_ >= kStallShowsAfter && !socket->retransmits()) {
+    stopped_until_ = now + kStoppedEvidenceLasts;
+  }
+  return {.process_has_stopped = now < stopped_until_, .cause = last_cause_};
+}
+
 // Connecting.
 
 void PeerLink::connect() {
@@ -112,7 +131,10 @@ void PeerLink::connect() {
   const std::uint64_t attempt = ++attempt_;
   connect_timer_ = context_.loop.after(context_.connect_timeout, [weak = weak_from_this()] {
     const auto self = weak.lock();
-    if (self && self->state_ != State::kReady) self->give_up({ErrorCode::kUnavailable, "connecting takes too long"});
+    if (!self || self->state_ == State::kReady) return;
+    const bool looks_up = self->lookup_.in_flight();
+    self->give_up(
+        {ErrorCode::kUnavailable, looks_up ? "the name server does not answer" : "connecting takes too long"});
   });
   auto parts = split_address(address_);
   if (context_.former != nullptr && context_.former->is_banned(address_)) {
@@ -152,6 +174,10 @@ void PeerLink::connect_to(const Endpoints& endpoints, bool with_tls) {
                         const auto self = weak.lock();
                         if (!self || self->attempt_ != attempt || self->state_ != State::kConnecting) return;
                         self->dialing_ = nullptr;
+                        self->heard_at_ = self->context_.loop.now();
+                        if (error == asio::error::connection_refused) {
+                          self->stopped_until_ = self->heard_at_ + kStoppedEvidenceLasts;
+                        }
                         if (error) return self->give_up({ErrorCode::kUnavailable, error.message()});
                         self->connecting_ = std::make_shared<Socket>(std::move(*socket));
                         self->connecting_->start();
@@ -188,13 +214,18 @@ void PeerLink::say_hello() {
                           },
                       .on_closed =
                           [weak = weak_from_this()](const Error& why) {
-                            if (const auto self = weak.lock()) self->give_up(why);
+                            const auto self = weak.lock();
+                            if (!self) return;
+                            if (why.code == ErrorCode::kCorrupt) self->context_.on_corrupt_frame(self->node_);
+                            self->give_up(why);
                           }});
   std::ignore = connection_->send(PeerFrameKind::kOneWay, 0,
                                   io::make_message(peer::HELLO, make_hello(context_.self, node_, context_.channel)));
 }
 
 void PeerLink::on_frame(PeerFrameKind kind, std::uint64_t call_id, io::Message message) {
+  heard_at_ = context_.loop.turn_time();
+  stopped_until_ = {};
   if (state_ == State::kHello) {
     on_hello_reply(message);
   } else if (kind == PeerFrameKind::kReply) {
@@ -233,6 +264,7 @@ void PeerLink::on_ready() {
   connect_timer_.cancel();
   pause_ = {};
   last_failure_.clear();
+  last_cause_.clear();
   failing_since_.reset();
   if (std::exchange(logged_at_, std::nullopt)) log::info("node {} at {} is reached again", node_, address_);
   waiting_bytes_ = 0;
@@ -278,8 +310,8 @@ void PeerLink::give_up(const Error& why) {
   if (connection_) connection_->close();
   pause_ = std::clamp<io::Duration>(pause_ * 2, limits::kPeerReconnectMin, limits::kPeerReconnectMax);
   retry_at_ = context_.loop.now() + pause_;
-  const std::string text = (node_ == NodeId() ? "" : fmt::format("node {} at ", node_)) + address_ + ": " +
-                           (why.code == ErrorCode::kUnavailable ? why.detail : why.message());
+  last_cause_ = why.code == ErrorCode::kUnavailable ? why.detail : why.message();
+  const std::string text = (node_ == NodeId() ? "" : fmt::format("node {} at ", node_)) + address_ + ": " + last_cause_;
   if (last_failure_ != text) log::debug("connection lost: {}", text);
   last_failure_ = text;
   log_failure();

@@ -25,9 +25,9 @@
 #include "io/asio_loop.h"
 #include "io/transport.h"
 #include "net/peer/former_addresses.h"
-#include "net/peer/name_lookup.h"
 #include "net/peer/peer_connection.h"
 #include "net/peer/peer_identity.h"
+#include "net/peer/peer_lookup.h"
 #include "net/socket.h"
 #include "net/tls_port.h"
 
@@ -54,6 +54,8 @@ struct PeerLinkContext {
   /// Null: without TLS. If the port also accepts plaintext, a node without TLS is reached in plaintext.
   const TlsPort* tls = nullptr;
   FormerAddresses* former = nullptr;  ///< null: any address may be called
+  std::shared_ptr<KnownAddresses> known_addresses;
+  std::function<void(NodeId)> on_corrupt_frame;
 };
 
 class PeerLink : public std::enable_shared_from_this<PeerLink> {
@@ -71,6 +73,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void close(const std::string& why);
 
   bool connected() const { return state_ == State::kReady; }
+  /// See io::Transport::diagnose().
+  io::LinkDiagnosis diagnose();
 
  private:
   enum class State : std::uint8_t { kIdle, kConnecting, kHello, kReady };
@@ -111,12 +115,15 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::uint64_t attempt_ = 0;  // number of the attempt to connect; identifies late events of an earlier one
   std::shared_ptr<boost::asio::ip::tcp::socket> dialing_;
   std::shared_ptr<Socket> connecting_;  // connected, but the hello is not sent yet
-  NameLookup lookup_;
+  PeerLookup lookup_;
   std::shared_ptr<PeerConnection> connection_;
   io::Timer connect_timer_;
   io::TimePoint retry_at_{};
   io::Duration pause_{};
-  std::string last_failure_;
+  std::string last_failure_;       // with the node and its address
+  std::string last_cause_;         // without them
+  io::TimePoint heard_at_{};       // the last frame, or the start of the connection
+  io::TimePoint stopped_until_{};  // the other process is known not to run
   std::optional<io::TimePoint> failing_since_;
   std::optional<io::TimePoint> logged_at_;  // when the current run of failures was last logged
   std::size_t shared_version_ = 0;          // of the former addresses that were sent on this connection

@@ -51,7 +51,9 @@ PeerTransport::PeerTransport(io::AsioLoop& loop, PeerIdentity self, PeerTranspor
                .identity_check = std::move(options.identity_check),
                .on_refused = std::move(options.on_refused),
                .tls = options.tls,
-               .former = options.former} {}
+               .former = options.former,
+               .known_addresses = std::move(options.known_addresses),
+               .on_corrupt_frame = std::move(options.on_corrupt_frame)} {}
 
 PeerTransport::~PeerTransport() { stop(); }
 
@@ -150,6 +152,11 @@ bool PeerTransport::connected(NodeId node) const {
   return found != links_.end() && found->second->connected();
 }
 
+io::LinkDiagnosis PeerTransport::diagnose(NodeId node) {
+  const auto found = links_.find(node);
+  return found != links_.end() ? found->second->diagnose() : io::LinkDiagnosis{.cause = "its address is not known"};
+}
+
 // From other nodes.
 
 void PeerTransport::adopt(AcceptedSocket socket, PeerIntroduction introduction,
@@ -169,6 +176,10 @@ void PeerTransport::adopt(AcceptedSocket socket, PeerIntroduction introduction,
   inbound->connection = std::make_shared<PeerConnection>(
       context_.loop, std::make_shared<Socket>(std::move(socket), context_.loop.context()), context_.connection);
   inbound_.insert(inbound);
+  const auto name = split_address(inbound->introduction.identity.peer_address);
+  if (name && !inbound->introduction.guest()) {
+    context_.known_addresses->note_caller(name->first, inbound->connection->socket().other_address());
+  }
   const std::weak_ptr weak = inbound;
   inbound->connection->start({.on_frame =
                                   [this, weak](PeerFrameKind kind, std::uint64_t call_id, io::Message message) {
@@ -180,8 +191,9 @@ void PeerTransport::adopt(AcceptedSocket socket, PeerIntroduction introduction,
                                   [this, weak](const Error& why) {
                                     const auto self = weak.lock();
                                     if (!self) return;
-                                    log::debug("connection of node {} ended: {}", self->introduction.identity.node_id,
-                                               why.detail);
+                                    const NodeId node = self->introduction.identity.node_id;
+                                    log::debug("connection of node {} ended: {}", node, why.detail);
+                                    if (why.code == ErrorCode::kCorrupt) context_.on_corrupt_frame(node);
                                     inbound_.erase(self);
                                     self->closed();
                                   }});

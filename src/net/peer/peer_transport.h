@@ -37,6 +37,9 @@ struct PeerTransportOptions {
   std::function<void(const PeerRefusal&)> on_refused;
   const TlsPort* tls = nullptr;       ///< as PeerLinkContext; outlives the transport
   FormerAddresses* former = nullptr;  ///< the same
+  std::shared_ptr<KnownAddresses> known_addresses = std::make_shared<KnownAddresses>();
+  /// A frame of this node had a wrong checksum or length, which ends its connection.
+  std::function<void(NodeId)> on_corrupt_frame = [](NodeId) {};
 };
 
 class PeerTransport final : public io::Transport {
@@ -55,6 +58,7 @@ class PeerTransport final : public io::Transport {
   void call(NodeId to, io::Message message, io::Duration timeout, io::Reply reply) override;
   void call_address(const std::string& host_port, io::Message message, io::Duration timeout, io::Reply reply) override;
   bool connected(NodeId node) const override;
+  io::LinkDiagnosis diagnose(NodeId node) override;
 
   void hang_up(NodeId node, const std::string& why) override;
 
