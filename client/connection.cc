@@ -16,9 +16,10 @@ bool broke(const Result<Reply>& reply) {
   return !reply && (reply.error().kind == ErrorKind::kNotSent || reply.error().kind == ErrorKind::kOutcomeUnknown);
 }
 
-/// The node has not joined a cluster, or is stopping: it did not execute the request.
+/// The node has not joined a cluster, is cut off from it, or is stopping: it did not execute the request.
 bool is_no_member(const Reply& reply) {
   return reply.kind == Reply::Kind::kError && (reply.payload.starts_with(error_text(ErrorCode::kRaftNotInitialized)) ||
+                                               reply.payload.starts_with(error_text(ErrorCode::kDetached)) ||
                                                reply.payload.starts_with(error_text(ErrorCode::kShuttingDown)));
 }
 

@@ -52,6 +52,8 @@ namespace walrus {
   X(kOverloaded, 42, "overloaded: not carried out, try again")                                \
   X(kShuttingDown, 43, "shutting down: not carried out")                                      \
   X(kTimedOut, 44, "timed out: not carried out")                                              \
+  /* begins with the text of kUnavailable, after which released clients try again */          \
+  X(kDetached, 45, "unavailable: not carried out, try again at another node")                 \
   /* disk and data */                                                                         \
   X(kIo, 60, "I/O error")                                                                     \
   X(kDiskFull, 61, "disk full")                                                               \

@@ -182,6 +182,7 @@ void GroupQueue::on_response(Pending request, Result<cursors::GroupResponse> res
     request.in_doubt |= unknown;
     return delay(std::move(request));
   }
+  if (code == ErrorCode::kDetached) return drop(request, response.error());
   if (request.joined.empty() || unknown) return finish(request, fail(response.error()));
   split(std::move(request));
 }

@@ -24,6 +24,13 @@ void notify_waiters(const std::vector<PartitionTails::Waiter>& waiters) {
 
 }  // namespace
 
+PartitionTails::PartitionTails(const QueueContext& context)
+    : context_(context), contact_(context.metadata.subscribe_to_contact([this] {
+        const metadata::Contact& contact = context_.metadata.contact();
+        if (contact.state < metadata::Contact::State::kInDoubt && contact.unreachable.empty()) return;
+        for (auto& [key, tail] : tails_) notify(tail);  // the ends that the waiters know may be out of date
+      })) {}
+
 std::optional<Watermarks> PartitionTails::known_end(const metadata::PartitionInfo& partition,
                                                     Isolation isolation) const {
   if (context_.leader.local(partition)) return context_.leader.local_watermarks(partition, isolation);

@@ -32,7 +32,7 @@ class PartitionTails {
     std::uint32_t index = 0;  ///< of the partition among those of the waiter
   };
 
-  explicit PartitionTails(const QueueContext& context) : context_(context) {}
+  explicit PartitionTails(const QueueContext& context);
 
   const QueueContext& context() const { return context_; }
   /// Expires when the broker is destroyed; callbacks in flight must not use this object after that. Any thread.
@@ -79,6 +79,7 @@ class PartitionTails {
   std::vector<Waiter> retried_;
   io::Timer retry_;
   io::Timer drop_unused_;
+  metadata::MetadataClient::Subscription contact_;
 };
 
 }  // namespace walrus::broker

@@ -91,6 +91,11 @@ void ShardRead::poll(std::uint32_t index) {
   }
   const bool has_caught_up = fetch.has_caught_up(bounds_.isolation);
   if (has_caught_up) fetch.failures = 0;
+  if (const metadata::Contact& contact = context().metadata.contact();
+      has_caught_up && !contact.knows_end(*partition)) {
+    if (contact.is_detached()) return fetch.fail_permanently(metadata::detached_error(), part);
+    return fetch.fail_retriably(metadata::detached_error(), part);
+  }
   const bool reads = !has_caught_up && fetch.max_bytes > 0 && bytes_left() > 0;
   if (reads && fetch.from >= partition->last().base) {
     // A read at the leader tells the end, too. This node's replica is read up to that end, so it has to be known first.

@@ -43,6 +43,7 @@ struct Coordinator::Group {
   bool recorded_too_early = false;                 // at a metadata level that stores no members
   bool recording = false;
   std::vector<DelayedResponse> responses;
+  io::Duration silence{};  // of its members, when it was opened
   io::TimePoint used;
   io::Timer timer;
   io::TimePoint timer_at;
@@ -131,8 +132,8 @@ Coordinator::Group* Coordinator::open(const std::string& name) {
   open.set_group(group.name);
   open.set_node_id(self_.value());
   open.set_expected_epoch(before.value());
-  metadata_.propose(std::move(command),
-                    guard_.wrap([this, name](const Result<metadata::Applied>& applied) { on_opened(name, applied); }));
+  if (known != nullptr) group.silence = scan_.silence_of(*known);
+  metadata_.propose(std::move(command), guard_.wrap(std::bind_front(&Coordinator::on_opened, this, name)));
   return &group;
 }
 
@@ -155,7 +156,7 @@ void Coordinator::on_opened(const std::string& name, const Result<metadata::Appl
   if (group.handed_over) {
     group.members = Membership(*std::exchange(group.handed_over, {}), loop_.now());
   } else {
-    group.members = Membership(*known, loop_.now());
+    group.members = Membership(*known, loop_.now(), group.silence);
     if (group.members.size() == known->members) group.recorded = group.members.revision();
   }
   flush_responses(group);

@@ -16,6 +16,8 @@ constexpr std::size_t kTicksOfElection = 2;
 /// The failovers of partitions need Raft at the same time.
 constexpr int kMaxOpeningGroups = 64;
 constexpr auto kGroupScanPause = std::chrono::milliseconds(5);
+/// The groups of an outage are opened within this time. A later opening has another cause.
+constexpr auto kReopenedWithin = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -24,7 +26,8 @@ GroupScan::Candidates GroupScan::candidates() const {
   if (!metadata_.in_contact()) return found;
   const metadata::ViewPtr view = metadata_.view();
   for (const auto& [id, node] : view->nodes()) {
-    if (view->is_up(id)) found.emplace_back(id, node.stays() && !node.kafka_address.empty());
+    const bool is_stable = node.degradation != metadata::Degradation::kUnstable;
+    if (view->is_up(id)) found.emplace_back(id, node.stays() && is_stable && !node.kafka_address.empty());
   }
   return found;
 }
@@ -35,11 +38,19 @@ void GroupScan::tick() {
     full_scans_left_ = kFullScansPerChange;
   }
   ticks_without_contact_ = metadata_.in_contact() ? 0 : ticks_without_contact_ + 1;
-  const bool may_be_election = ticks_without_contact_ > 0 && ticks_without_contact_ <= kTicksOfElection;
+  const bool may_be_election =
+      ticks_without_contact_ > 0 && ticks_without_contact_ <= kTicksOfElection && !metadata_.contact().is_detached();
   if (may_be_election || stripes_left_ > 0) return;
   stripes_left_ = full_scans_left_ > 0 ? metadata::View::kStripes : kStripesPerQuietTick;
   if (full_scans_left_ > 0) --full_scans_left_;
   visit_stripes();
+}
+
+io::Duration GroupScan::silence_of(const metadata::ConsumerGroup& group) const {
+  const metadata::Contact::Outage& outage = metadata_.contact().last_outage;
+  const bool was_opened_since = group.epoch.value() > outage.version;
+  if (was_opened_since || loop_.now() - outage.ended > kReopenedWithin) return {};
+  return loop_.now() - outage.began;
 }
 
 void GroupScan::visit_stripes() {

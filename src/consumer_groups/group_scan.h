@@ -15,6 +15,7 @@
 
 #include "io/loop.h"
 #include "metadata/metadata_client.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 
 namespace walrus::consumer_groups {
 
@@ -29,6 +30,8 @@ class GroupScan {
 
   /// To be called once a second.
   void tick();
+  /// For how long no coordinator has heard the members, if the group is opened just after an outage. Otherwise zero.
+  io::Duration silence_of(const metadata::ConsumerGroup& group) const;
 
  private:
   /// The nodes that are up, and whether each takes groups over. Empty without contact.

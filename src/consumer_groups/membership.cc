@@ -21,8 +21,9 @@ Membership::Membership(const peer::GroupHandover& message, io::TimePoint now) {
   }
 }
 
-Membership::Membership(const metadata::ConsumerGroup& stored, io::TimePoint now)
+Membership::Membership(const metadata::ConsumerGroup& stored, io::TimePoint now, io::Duration silence)
     : Membership(stored_message(stored), now) {
+  silent_ = {now, silence};
   has_offsets_ = stored.weight() > 1;
 }
 
@@ -146,13 +147,14 @@ void Membership::tick(const metadata::View& view, io::TimePoint now) {
   if (assigned_) {
     assigned_->tick(now);
   } else {
+    silent_.remove_overdue(classic_, now);
     classic_.tick(now);
   }
   become_classic_if_due(view, now);
 }
 
 std::optional<io::TimePoint> Membership::next_deadline() const {
-  return assigned_ ? assigned_->next_deadline() : classic_.next_deadline();
+  return assigned_ ? assigned_->next_deadline() : silent_.next_deadline(classic_);
 }
 
 // Descriptions.

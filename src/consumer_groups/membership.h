@@ -15,6 +15,7 @@
 #include "consumer_groups/assigned_members.h"
 #include "consumer_groups/consumer_protocol.h"
 #include "consumer_groups/group_members.h"
+#include "consumer_groups/silent_members.h"
 #include "metadata.pb.h"
 #include "peer.pb.h"
 
@@ -27,8 +28,8 @@ class Membership {
   /// The membership of a new group.
   Membership() = default;
   Membership(const peer::GroupHandover& message, io::TimePoint now);
-  /// Continues with the members that the metadata stores, if any.
-  Membership(const metadata::ConsumerGroup& stored, io::TimePoint now);
+  /// Continues with the members that the metadata stores, if any. `silence`: see SilentMembers.
+  Membership(const metadata::ConsumerGroup& stored, io::TimePoint now, io::Duration silence = {});
   peer::GroupHandover to_message() const;
 
   void heartbeat(MemberHeartbeat request, const metadata::ViewPtr& view, io::TimePoint now, HeartbeatDone done);
@@ -92,6 +93,7 @@ class Membership {
   void respond(std::move_only_function<void(Response)> done, Response response);
 
   GroupMembers classic_{0};  // empty while there is assigned_
+  SilentMembers silent_;
   std::optional<AssignedMembers> assigned_;
   std::uint64_t revisions_before_ = 0;  // revisions up to the last change of type
   std::vector<PendingResponse> responses_;

@@ -37,7 +37,24 @@ constexpr auto kFutureLogInterval = std::chrono::hours(1);
 
 /// A newer version may send a value that this one does not know.
 metadata::Degradation known_degradation(std::uint32_t number) {
-  return static_cast<metadata::Degradation>(std::min(number, static_cast<std::uint32_t>(metadata::kLastDegradation)));
+  return static_cast<metadata::Degradation>(
+      std::min<std::uint32_t>(number, std::to_underlying(metadata::Degradation::kDiskFailing)));
+}
+
+std::vector<NodeId> nodes_in(const auto& numbers) {
+  std::vector<NodeId> nodes;
+  for (const std::uint64_t node : numbers | std::views::take(limits::kMaxNodes)) nodes.emplace_back(node);
+  return nodes;
+}
+
+LinkReport report_of(const Links& links, io::TimePoint now) {
+  LinkReport report;
+  for (const auto& [peer, link] : links) {
+    if (link.is_unstable(now)) report.unstable.push_back(peer);
+    if (link.peer_keeps_crashing(now)) report.crashing.push_back(peer);
+    if (link.works_both_ways(now)) ++report.reached;
+  }
+  return report;
 }
 
 std::string describe(const metadata::View& view, const metadata::SetNodeState& change) {

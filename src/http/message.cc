@@ -46,7 +46,7 @@ int status_of(ErrorCode code) {
   if (is(kTooLarge)) return 413;
   if (is(kOffsetOutOfRange)) return 416;
   if (is(kRaftNotInitialized, kNotLeader, kFenced, kTooManyProducers, kUnavailable, kOverloaded, kShuttingDown,
-         kTimedOut)) {
+         kTimedOut, kDetached)) {
     return 503;
   }
   if (is(kOutcomeUnknown)) return 504;

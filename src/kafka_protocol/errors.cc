@@ -70,6 +70,7 @@ KafkaError write_error(ErrorCode code) {
     case ErrorCode::kNotLeader:
     case ErrorCode::kFenced:
     case ErrorCode::kShuttingDown:
+    case ErrorCode::kDetached:
       return KafkaError::kNotLeaderOrFollower;
     case ErrorCode::kUnavailable:
     case ErrorCode::kOverloaded:

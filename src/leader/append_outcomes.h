@@ -30,7 +30,8 @@ class AppendOutcomes {
 
   AppendOutcomes(io::Loop& loop, metadata::MetadataClient& metadata) : loop_(loop), metadata_(metadata) {}
 
-  /// `done` gets the first offset; kNotLeader when the batch is surely not stored; `unknown` at the deadline.
+  /// `done` gets the first offset; kNotLeader when the batch is surely not stored; `unknown` at the deadline, or once
+  /// this node is detached.
   void await(const Append& append, GetHighWatermark high_watermark, Error unknown,
              replication::SegmentLeader::AppendDone done);
   /// Completes the appends whose outcome is known by now.

@@ -82,6 +82,13 @@ auto offset_reader(std::uint16_t type, std::uint64_t (Header::*offset)() const) 
 Status LeaderClient::reachable(const metadata::PartitionInfo& partition) const {
   const NodeId leader = partition.last().leader;
   const metadata::ViewPtr view = metadata_.view();
+  const metadata::Contact& contact = metadata_.contact();
+  if (contact.is_detached() && !contact.is_on_side(leader)) return fail(metadata::detached_error());
+  const metadata::NodeInfo* const unreachable =
+      std::ranges::count(contact.unreachable, leader) > 0 ? view->find_node(leader) : nullptr;
+  if (unreachable != nullptr && unreachable->serves()) {  // and so goes on leading
+    return fail(ErrorCode::kDetached, fmt::format("this node is cut off from node {}, which leads the topic", leader));
+  }
   if (!metadata::out_of_reach(*view, self_, leader)) return {};
   return fail(ErrorCode::kUnavailable,
               fmt::format("node {}, which leads the topic, is {}", leader, view->is_up(leader) ? "cut off" : "down"));
@@ -100,9 +107,12 @@ Request LeaderClient::request_for(const metadata::PartitionInfo& partition) cons
 template <class Request, class Done, class AskHere, class Fill, class ReadReply>
 void LeaderClient::ask(const metadata::PartitionInfo& partition, std::uint16_t type, Done done, AskHere ask_here,
                        Fill fill, ReadReply read_reply, io::Duration timeout) {
+  const Status quorum = has_quorum(partition);
+  const bool needs_quorum = type != peer::FETCH && type != peer::WATCH;  // committed records can be read without
+  if (!quorum && needs_quorum) return done(fail(quorum.error()));
   if (local(partition)) {
     auto leader = leaders_.find(partition);
-    if (!leader) return done(fail(leader.error()));
+    if (!leader) return done(fail(quorum ? leader.error() : quorum.error()));
     return ask_here(**leader, std::move(done));
   }
   if (Status up = reachable(partition); !up) return done(fail(up.error()));
@@ -133,6 +143,7 @@ std::optional<Offset> LeaderClient::local_end(const metadata::PartitionInfo& par
 void LeaderClient::append(const metadata::PartitionInfo& partition, const std::shared_ptr<std::string>& batch,
                           const AppendConditions& conditions, StreamPosition position,
                           replication::SegmentLeader::AppendDone done) {
+  if (const Status quorum = has_quorum(partition); !quorum) return done(fail(quorum.error()));
   if (local(partition)) {
     auto leader = leaders_.find(partition);
     if (!leader) return done(fail(leader.error()));
@@ -171,8 +182,9 @@ void LeaderClient::append(const metadata::PartitionInfo& partition, const std::s
 void LeaderClient::ask_for_outcome(io::Loop& loop, const SentTo& sent, io::TimePoint deadline,
                                    replication::SegmentLeader::AppendDone done) {
   const metadata::ViewPtr view = metadata_.view();
-  if (loop.now() >= deadline || metadata::out_of_reach(*view, self_, sent.leader) ||
-      !view->find_partition(sent.partition)) {
+  const metadata::PartitionPtr partition = view->find_partition(sent.partition);
+  if (loop.now() >= deadline || metadata::out_of_reach(*view, self_, sent.leader) || !partition ||
+      !has_quorum(*partition) || std::ranges::count(metadata_.contact().unreachable, sent.leader) > 0) {
     return done(
         fail(ErrorCode::kOutcomeUnknown, fmt::format("node {}, which led the topic, does not tell", sent.leader)));
   }
@@ -230,6 +242,8 @@ void LeaderClient::read(const metadata::PartitionInfo& partition, Offset from, s
   ask<peer::Fetch>(
       partition, peer::FETCH, std::move(done),
       [&](PartitionLeader& leader, TailReadDone read) {
+        const Status quorum = has_quorum(partition);
+        if (!quorum && from >= leader.reads().watermarks().readable_end(isolation)) return read(fail(quorum.error()));
         leader.reads().read(from, max_bytes, isolation, std::move(read), disk_class);
       },
       [&](peer::Fetch& request) {

@@ -1,7 +1,8 @@
 // Sends requests to the leader of a partition's open segment, on any node; callers need not know which.
 //
 // Errors: after kNotLeader and kUnavailable nothing has happened: retry when the view has changed, or a little later.
-// kOutcomeUnknown: it may have happened. Any other error is the leader's response. Loop thread only.
+// After kDetached nothing has happened either, but only another node can serve the request. kOutcomeUnknown: it may
+// have happened. Any other error is the leader's response. Loop thread only.
 #pragma once
 
 #include <memory>
@@ -79,8 +80,13 @@ class LeaderClient {
   template <class Request, class Done, class AskHere, class Fill, class ReadReply>
   void ask(const metadata::PartitionInfo& partition, std::uint16_t type, Done done, AskHere ask_here, Fill fill,
            ReadReply read_reply, io::Duration timeout = limits::kCallTimeout);
-  /// kUnavailable while the leader is marked down. A call to a frozen node would only time out.
+  /// kUnavailable while the leader is marked down: a call to a frozen node would only time out. kDetached if this node
+  /// is cut off from it.
   Status reachable(const metadata::PartitionInfo& partition) const;
+  /// kDetached if the leader would wait in vain for its quorum.
+  Status has_quorum(const metadata::PartitionInfo& partition) const {
+    return metadata_.contact().serves(partition) ? Status() : fail(metadata::detached_error());
+  }
   template <class Request>
   Request request_for(const metadata::PartitionInfo& partition) const;
 

@@ -50,7 +50,7 @@ void report_problems(const PartitionLeader& leader, const metadata::View& view, 
   for (const NodeId node : replicas.lagging()) {
     if (!view.is_up(node) || std::ranges::count(holders, node) > 0) continue;
     problems.add(ProblemKind::kBadReplica, leader.name_, fmt::format("the replica on node {} lags", node),
-                 "It catches up by itself, unless that node's disk is full or too slow.");
+                 "It catches up by itself, unless that node's disk is full, or its disk or link is too slow.");
   }
 }
 

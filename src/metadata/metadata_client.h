@@ -8,6 +8,7 @@
 #include "io/file.h"
 #include "io/loop.h"
 #include "metadata.pb.h"
+#include "metadata/contact.h"
 #include "metadata/state/view.h"
 
 namespace walrus::metadata {
@@ -31,13 +32,17 @@ class MetadataClient {
   /// Never null; an empty view with version 0 until this node has heard from a Raft leader.
   virtual ViewPtr view() const = 0;
 
-  /// False when this node has not heard from a Raft leader for limits::kSuspectAfter: the cluster may have decided
-  /// things since that view() does not show.
-  virtual bool in_contact() const { return true; }
+  /// Valid until the next task of the loop. The default implementation, for fakes, is always attached.
+  virtual const Contact& contact() const {
+    static const Contact attached;
+    return attached;
+  }
+  /// False when the cluster may have decided things that view() does not show.
+  bool in_contact() const { return contact().state == Contact::State::kAttached; }
 
   /// Sends a command to the Raft leader, wherever it is. Completes when it is applied *and* visible in view() here.
   /// Errors: kUnavailable (surely not executed), kOutcomeUnknown (may be, or may become, applied; commands are
-  /// compare-and-set or idempotent, so proposing the same one again is safe), kRaftNotInitialized.
+  /// compare-and-set or idempotent, so proposing the same one again is safe), kRaftNotInitialized, kDetached.
   virtual void propose(Command command, ProposeDone done) = 0;
 
   /// Afterwards view() contains everything that any node had acknowledged before the call. It commits a no-op, which
@@ -51,6 +56,8 @@ class MetadataClient {
   using Subscription = std::shared_ptr<void>;
   [[nodiscard]] virtual Subscription subscribe(
       std::function<void(const ViewPtr& before, const ViewPtr& now)> changed) = 0;
+  /// `changed` runs after each change of contact().
+  [[nodiscard]] virtual Subscription subscribe_to_contact(const std::function<void()>& /*changed*/) { return {}; }
   /// As subscribe(), but `coming` runs before anything else on the loop can see the new view. Only one such
   /// subscription exists at a time. The default implementation, for fakes, runs `coming` afterwards.
   [[nodiscard]] virtual Subscription subscribe_ahead(

@@ -31,7 +31,10 @@ class FaultyMetadata final : public metadata::MetadataClient {
   }
 
   metadata::ViewPtr view() const override { return frozen_ ? frozen_ : real_->view(); }
-  bool in_contact() const override { return real_->in_contact(); }
+  const metadata::Contact& contact() const override { return real_->contact(); }
+  Subscription subscribe_to_contact(const std::function<void()>& changed) override {
+    return real_->subscribe_to_contact(changed);
+  }
   void propose(metadata::Command command, metadata::ProposeDone done) override {
     if (!intercepted(command, done)) real_->propose(std::move(command), when_visible(std::move(done)));
   }

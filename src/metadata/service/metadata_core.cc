@@ -207,14 +207,19 @@ void MetadataCore::publish() {
   feed_.accept(view);
 }
 
+void MetadataCore::set_contact(const Contact& contact) {
+  for (const auto& remote : feeds_) remote->loop.post([remote, contact] { remote->feed.set_contact(contact); });
+  feed_.set_contact(contact);
+}
+
 void MetadataCore::deliver() {
   for (Proposals::Resolved& resolved : proposals_.take_resolved()) resolved.done(std::move(resolved.result));
 }
 
 void MetadataCore::attach(std::shared_ptr<RemoteFeed> feed) {
   feeds_.push_back(feed);
-  feed->loop.post([feed, view = feed_.view(), in_contact = feed_.in_contact()] {
-    feed->feed.set_contact(in_contact);
+  feed->loop.post([feed, view = feed_.view(), contact = feed_.contact()] {
+    feed->feed.set_contact(contact);
     feed->feed.accept(view);
   });
 }

@@ -47,6 +47,7 @@ class MetadataCore final : public MetadataService, public raft::StateMachine, pu
   bool ready() const override { return feed_.view()->version() > 0; }
   bool is_leader() const override { return member_->leads(); }
   raft::Metrics status() const override;
+  void set_contact(const Contact& contact) override;
   void step_down(NodeId to) override {
     const NodeInfo* next = feed_.view()->find_node(to);
     (void)member_->transfer(next != nullptr ? std::optional(next->raft_id) : std::nullopt);

@@ -104,6 +104,8 @@ class MetadataService {
   virtual bool ready() const = 0;
   virtual bool is_leader() const = 0;
   virtual raft::Metrics status() const = 0;
+  /// Sets MetadataClient::contact() of all clients. Until the first call the node counts as attached.
+  virtual void set_contact(const Contact& contact) = 0;
 
   /// As raft::RestartWait::skip().
   virtual void stop_waiting_for(NodeId node) = 0;

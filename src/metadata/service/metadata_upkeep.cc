@@ -187,13 +187,6 @@ void MetadataCore::raise_level() {
 /// silent.
 void MetadataCore::watch_leader() {
   const io::TimePoint now = loop_.now();
-  const bool in_contact = member_->leader().has_value() || now - leader_seen_ < limits::kSuspectAfter;
-  if (in_contact != feed_.in_contact()) {
-    feed_.set_contact(in_contact);
-    for (const auto& remote : feeds_) {
-      remote->loop.post([remote, in_contact] { remote->feed.set_contact(in_contact); });
-    }
-  }
   if (member_->leader() || !member_->ready()) {
     if (std::exchange(leaderless_, false)) log::info("raft: a leader is elected again");
     leader_seen_ = now;

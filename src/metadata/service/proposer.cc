@@ -29,7 +29,14 @@ bool is_repeatable(const Command& command) {
 
 Proposer::Proposer(io::Loop& loop, io::Transport& transport, raft::Consensus& member, ViewFeed& feed,
                    AcceptProposal accept)
-    : loop_(loop), transport_(transport), member_(member), feed_(feed), accept_(std::move(accept)) {}
+    : loop_(loop),
+      transport_(transport),
+      member_(member),
+      feed_(feed),
+      accept_(std::move(accept)),
+      contact_(feed.subscribe_to_contact([this] {
+        if (feed_.contact().is_detached()) give_up_forwarded();
+      })) {}
 
 void Proposer::propose(const Command& command, ProposeDone done) { start(command, std::move(done), false); }
 
@@ -58,7 +65,8 @@ void Proposer::route(AttemptPtr attempt) {
   if (loop_.now() >= attempt->deadline) {
     return finish(attempt, fail(ready ? ErrorCode::kUnavailable : ErrorCode::kRaftNotInitialized));
   }
-  if (!ready && !attempt->before_ready) return retry_later(std::move(attempt));
+  const bool may_send = attempt->before_ready || (ready && !feed_.contact().is_detached());
+  if (!may_send) return retry_later(std::move(attempt));
   if (member_.leads()) return propose_here(std::move(attempt));
   const auto leader = member_.leader();
   const auto node = leader ? member_.node_of(*leader) : std::nullopt;
@@ -87,7 +95,7 @@ void Proposer::forward(AttemptPtr attempt, NodeId leader) {
   forwarded_.emplace(attempt->number, attempt);
   transport_.call(leader, std::move(message), attempt->deadline - loop_.now(),
                   guard_.wrap([this, attempt](Result<io::Message> reply) {
-                    if (forwarded_.erase(attempt->number) == 0) return;  // stopped
+                    if (forwarded_.erase(attempt->number) == 0) return;  // given up
                     if (reply) return on_reply(attempt, *reply);
                     const ErrorCode code = reply.error().code;
                     if (code == ErrorCode::kUnsupported) return finish(attempt, fail(reply.error()));
@@ -114,7 +122,7 @@ void Proposer::on_reply(AttemptPtr attempt, const io::Message& message) {
   }
   forwarded_.emplace(attempt->number, attempt);
   feed_.wait_for(applied.version, limits::kCallTimeout, guard_.wrap([this, attempt, applied](Status visible) {
-    if (forwarded_.erase(attempt->number) == 0) return;  // stopped
+    if (forwarded_.erase(attempt->number) == 0) return;  // given up
     if (visible) return finish(attempt, applied);
     finish(attempt, fail(ErrorCode::kOutcomeUnknown, "carried out, but not visible here in time"));
   }));
@@ -127,7 +135,13 @@ void Proposer::retry_later(AttemptPtr attempt) {
 }
 
 void Proposer::retry_waiting() {
-  for (AttemptPtr& attempt : std::exchange(waiting_, {})) route(std::move(attempt));
+  for (AttemptPtr& attempt : std::exchange(waiting_, {})) {
+    if (feed_.contact().is_detached() && !attempt->before_ready) {
+      finish(attempt, fail(detached_error()));
+    } else {
+      route(std::move(attempt));
+    }
+  }
 }
 
 void Proposer::leader_changed() {
@@ -163,6 +177,10 @@ void Proposer::stop() {
   stopped_ = true;
   retry_.cancel();
   retry_waiting();
+  give_up_forwarded();
+}
+
+void Proposer::give_up_forwarded() {
   for (const auto& [number, attempt] : std::exchange(forwarded_, {})) {
     finish(attempt, fail(ErrorCode::kOutcomeUnknown));
   }

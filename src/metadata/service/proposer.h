@@ -4,8 +4,8 @@
 //
 // Completes when the command is applied and visible here. How it fails: kUnavailable, kOutcomeUnknown,
 // kRaftNotInitialized (no leader has been heard of since the start), kOverloaded, kTooLarge, kUnsupported (the
-// cluster's level is too low for the command), kShuttingDown. Loop thread only; `done` is never called before propose()
-// returns.
+// cluster's level is too low for the command), kShuttingDown, kDetached (after one pause, so that no caller spins).
+// Loop thread only; `done` is never called before propose() returns.
 #pragma once
 
 #include <functional>
@@ -64,12 +64,14 @@ class Proposer {
   void retry_waiting();
   void finish(const AttemptPtr& attempt, Result<Applied> result);
   void start_barrier();
+  void give_up_forwarded();
 
   io::Loop& loop_;
   io::Transport& transport_;
   raft::Consensus& member_;
   ViewFeed& feed_;
   const AcceptProposal accept_;
+  const MetadataClient::Subscription contact_;
   std::vector<AttemptPtr> waiting_;                // for a leader
   std::map<std::uint64_t, AttemptPtr> forwarded_;  // to another node, by number
   io::Timer retry_;

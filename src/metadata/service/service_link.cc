@@ -11,7 +11,10 @@ class FeedClient : public MetadataClient {
   explicit FeedClient(ViewFeed& feed) : feed_(feed) {}
 
   ViewPtr view() const override { return feed_.view(); }
-  bool in_contact() const override { return feed_.in_contact(); }
+  const Contact& contact() const override { return feed_.contact(); }
+  Subscription subscribe_to_contact(const std::function<void()>& changed) override {
+    return feed_.subscribe_to_contact(changed);
+  }
   void wait_for(Version version, io::Duration timeout, io::Done done) override {
     feed_.wait_for(version, timeout, std::move(done));
   }

@@ -6,6 +6,28 @@
 #include <vector>
 
 namespace walrus::metadata {
+namespace {
+
+/// Calls the subscribers that are still there, and forgets the others.
+void notify_all(auto& watchers, const auto&... arguments) {
+  for (auto at = watchers.begin(); at != watchers.end();) {
+    const auto changed = at->lock();
+    if (changed == nullptr) {
+      at = watchers.erase(at);
+      continue;
+    }
+    ++at;
+    (*changed)(arguments...);
+  }
+}
+
+}  // namespace
+
+void ViewFeed::set_contact(Contact contact) {
+  if (closed_ || contact == contact_) return;
+  contact_ = std::move(contact);
+  notify_all(contact_watchers_);
+}
 
 void ViewFeed::accept(ViewPtr now) {
   if (closed_ || now == view_) return;
@@ -18,15 +40,7 @@ void ViewFeed::accept(ViewPtr now) {
   }
   for (io::Done& done : due) done({});
   const ViewPtr current = view_;  // a callback may bring the next view
-  for (auto at = watchers_.begin(); at != watchers_.end();) {
-    const std::shared_ptr<Changed> changed = at->lock();
-    if (changed == nullptr) {
-      at = watchers_.erase(at);
-      continue;
-    }
-    ++at;
-    (*changed)(before, current);
-  }
+  notify_all(watchers_, before, current);
 }
 
 void ViewFeed::wait_for(Version version, io::Duration timeout, io::Done done) {
@@ -50,6 +64,12 @@ MetadataClient::Subscription ViewFeed::subscribe(Changed changed) {
 MetadataClient::Subscription ViewFeed::subscribe_ahead(Changed coming) {
   auto kept = std::make_shared<Changed>(std::move(coming));
   ahead_ = kept;
+  return kept;
+}
+
+MetadataClient::Subscription ViewFeed::subscribe_to_contact(std::function<void()> changed) {
+  auto kept = std::make_shared<std::function<void()>>(std::move(changed));
+  contact_watchers_.push_back(kept);
   return kept;
 }
 

@@ -20,8 +20,8 @@ class ViewFeed {
 
   const ViewPtr& view() const { return view_; }
   /// See MetadataClient.
-  bool in_contact() const { return in_contact_; }
-  void set_contact(bool in_contact) { in_contact_ = in_contact; }
+  const Contact& contact() const { return contact_; }
+  void set_contact(Contact contact);
   /// Runs the callback of subscribe_ahead(), replaces view(), runs the callbacks that wait for this version, and then
   /// runs the subscribers.
   void accept(ViewPtr now);
@@ -30,6 +30,7 @@ class ViewFeed {
   void wait_for(Version version, io::Duration timeout, io::Done done);
   MetadataClient::Subscription subscribe(std::function<void(const ViewPtr& before, const ViewPtr& now)> changed);
   MetadataClient::Subscription subscribe_ahead(std::function<void(const ViewPtr&, const ViewPtr&)> coming);
+  MetadataClient::Subscription subscribe_to_contact(std::function<void()> changed);
 
   void fail_waiting(ErrorCode code);
   /// No callback runs afterwards.
@@ -48,7 +49,8 @@ class ViewFeed {
   std::multimap<Version, Waiter> waiters_;
   std::list<std::weak_ptr<Changed>> watchers_;
   std::weak_ptr<Changed> ahead_;
-  bool in_contact_ = true;
+  Contact contact_;
+  std::list<std::weak_ptr<std::function<void()>>> contact_watchers_;
   bool closed_ = false;
 };
 

@@ -20,8 +20,10 @@ namespace {
 
 struct IsolableMetadata : testing_fakes::FakeMetadataClient {
   using FakeMetadataClient::FakeMetadataClient;
-  bool in_contact() const override { return !isolated; }
+  const metadata::Contact& contact() const override { return isolated ? waiting : attached; }
   bool isolated = false;
+  metadata::Contact attached;
+  metadata::Contact waiting{.state = metadata::Contact::State::kWaiting};
 };
 
 struct ScanningNode {
@@ -72,28 +74,34 @@ class GroupScanTest : public testing::TestWithParam<GroupType> {
     EXPECT_TRUE(state_.apply(command).status);
   }
 
-  MemberHeartbeat beat(std::int32_t epoch) const {
+  void end_outage(io::Duration length) {
+    newest().metadata.isolated = false;
+    newest().metadata.attached.last_outage = {world_.now() - length, world_.now(), state_.view()->version()};
+  }
+
+  MemberHeartbeat beat(std::int32_t epoch, const std::string& member = "m") const {
     return {.type = GetParam(),
-            .member = {"m"},
+            .member = {member},
             .epoch = epoch,
             .session_timeout = kSessionTimeout,
             .topics = TopicNames{"logs"}};
   }
-  void join(const std::string& group) {
+  void join(const std::string& group, const std::string& member = "m") {
     Coordinator& at = newest().coordinator;
     if (GetParam() != GroupType::kClassic) {
-      return at.assigned_heartbeat(group, beat(kJoinEpoch), [this](const auto& result) { epoch_ = result.epoch; });
+      return at.assigned_heartbeat(group, beat(kJoinEpoch, member),
+                                   [this](const auto& result) { epoch_ = result.epoch; });
     }
     at.join(group,
             {.member = {},
-             .fresh_id = "m",
+             .fresh_id = member,
              .session_timeout = kSessionTimeout,
              .rebalance_timeout = 5min,
              .protocol_type = "consumer",
              .protocols = {{.name = "range", .metadata = "logs"}}},
-            [this, &at, group](const JoinResponse& joined) {
+            [this, &at, group, member](const JoinResponse& joined) {
               epoch_ = joined.generation;
-              at.sync(group, {.member = {"m"}, .generation = epoch_}, [](const SyncResponse&) {});
+              at.sync(group, {.member = {member}, .generation = epoch_}, [](const SyncResponse&) {});
             });
   }
   std::optional<GroupError> heartbeat() {
@@ -145,8 +153,19 @@ TEST_P(GroupScanTest, TimeWithoutARaftLeaderDoesNotCount) {
   world_.run_for(10s);
   newest().metadata.isolated = true;
   world_.run_for(2min);
-  newest().metadata.isolated = false;
+  end_outage(2min);
   expect_sessions_to_begin_now();
+}
+
+TEST_P(GroupScanTest, ARebalanceDoesNotWaitForMembersWhoseSessionsEndedInAnOutage) {
+  newest().metadata.isolated = nodes_.front()->metadata.isolated = true;
+  fail_over();
+  world_.run_for(1min);
+  end_outage(1min);
+  const std::int32_t before = std::exchange(epoch_, 0);
+  join("0", "the same client");
+  world_.run_for(SilentMembers::kTimeToReturn + 100ms);
+  EXPECT_GT(epoch_, before);
 }
 
 TEST_P(GroupScanTest, AnOutageThatIsShorterThanASessionDoesNotCountEither) {
@@ -154,7 +173,7 @@ TEST_P(GroupScanTest, AnOutageThatIsShorterThanASessionDoesNotCountEither) {
   world_.run_for(2s);
   newest().metadata.isolated = true;
   world_.run_for(15s);
-  newest().metadata.isolated = false;
+  end_outage(15s);
   expect_sessions_to_begin_now();
 }
 

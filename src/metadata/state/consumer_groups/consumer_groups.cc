@@ -109,16 +109,17 @@ std::vector<std::string> groups_in_topic(const View& view, PartitionId topic) {
 
 NodeId coordinator_of(const View& view, std::string_view name) {
   const ConsumerGroupPtr group = find_consumer_group(view, name);
-  return group != nullptr && view.is_up(group->coordinator) ? group->coordinator
-                                                            : next_coordinator(view, name, NodeId());
+  const bool stays = group != nullptr && view.is_up(group->coordinator) &&
+                     view.find_node(group->coordinator)->degradation != Degradation::kUnstable;
+  return stays ? group->coordinator : next_coordinator(view, name, NodeId());
 }
 
 NodeId next_coordinator(const View& view, std::string_view name, NodeId leaving) {
   NodeId best;
-  std::uint64_t highest = 0;
+  std::pair<bool, std::uint64_t> highest;
   for (const auto& [id, node] : view.nodes()) {
     if (id == leaving || !node.stays() || node.kafka_address.empty()) continue;
-    const std::uint64_t preferred = preference(name, id);
+    const std::pair preferred(node.degradation != Degradation::kUnstable, preference(name, id));
     if (best != NodeId() && preferred <= highest) continue;
     best = id;
     highest = preferred;

@@ -17,12 +17,20 @@ enum class Degradation : std::uint8_t {
   kStarved = 4,      ///< its timers fire late: it gets too little processor time, or waits for its disk
   kCutOff = 5,       ///< it and another node do not hear each other, while the Raft leader hears both
   kDiskFailing = 6,  ///< writes or syncs give errors
+  kUnstable = 7,     ///< it, or its links, have failed repeatedly
 };
-inline constexpr Degradation kLastDegradation = Degradation::kDiskFailing;
+/// From this metadata level on kUnstable exists, and a failover avoids the leader that has failed.
+inline constexpr std::uint32_t kUnstableLevel = 12;
 /// From this metadata level on kDiskFailing exists, and the metadata does not grow on full disks (full_disks.h).
 inline constexpr std::uint32_t kDiskLevel = 10;
 /// The first metadata level that records degradation.
 inline constexpr std::uint32_t kDegradationLevel = 3;
+
+/// The last value that the nodes of a cluster at this level know.
+constexpr Degradation last_degradation(std::uint32_t level) {
+  if (level >= kUnstableLevel) return Degradation::kUnstable;
+  return level >= kDiskLevel ? Degradation::kDiskFailing : Degradation::kCutOff;
+}
 
 /// Human-readable; empty for kNone.
 constexpr std::string_view reason_of(Degradation degradation) {
@@ -41,6 +49,8 @@ constexpr std::string_view reason_of(Degradation degradation) {
       return "cut off from another node";
     case Degradation::kDiskFailing:
       return "disk failing";
+    case Degradation::kUnstable:
+      return "keeps failing";
   }
   return {};
 }

@@ -178,8 +178,7 @@ Status set_node_state(Draft& draft, const SetNodeState& command) {
   }
   const Degradation degradation =
       state == NodeState::kUp ? static_cast<Degradation>(command.trouble()) : Degradation::kNone;
-  const Degradation last_known = draft.level() >= kDiskLevel ? kLastDegradation : Degradation::kCutOff;
-  if (degradation > last_known) return fail(ErrorCode::kInvalidArgument, "trouble of a node");
+  if (degradation > last_degradation(draft.level())) return fail(ErrorCode::kInvalidArgument, "trouble of a node");
   if (node->state == state && node->degradation == degradation) return {};
   if (node->state == NodeState::kRemoved) return fail(ErrorCode::kRefused, "the node was removed");
   if (state == NodeState::kRemoved) {

@@ -220,6 +220,7 @@ Status complete_seal_and_open(Draft& draft, Version index, const CompleteSealAnd
                                           {.end = end,
                                            .hash = command.hash(),
                                            .holders = node_ids(command.holders()),
+                                           .avoid = std::vector(command.avoid_leader() ? 1 : 0, last.leader),
                                            .bytes = command.bytes(),
                                            .latest_ms = command.latest_ms()}));
   if (may_lose) rewind_groups_to(draft, *partition, end);
