@@ -26,6 +26,7 @@
 #include "kafka/fetch_session.h"
 #include "kafka/produce_order.h"
 #include "kafka/responder.h"
+#include "kafka/sent_away.h"
 #include "kafka/share_session.h"
 #include "kafka/share_session_index.h"
 #include "kafka_protocol/api_versions.h"
@@ -110,11 +111,18 @@ struct Context {
   std::shared_ptr<DepartedNodes> departed_nodes = std::make_shared<DepartedNodes>(loop, metadata);
   /// Requests of the shard that go on when their client disconnects (handlers/items.h).
   std::shared_ptr<std::size_t> changes_in_flight = std::make_shared<std::size_t>(0);
-  const io::ShardDirectory<const Context>* shards = nullptr;  ///< of the node; may be null
+  std::shared_ptr<SentAway> sent_away = std::make_shared<SentAway>();  ///< of the node
+  const io::ShardDirectory<const Context>* shards = nullptr;           ///< of the node; may be null
   /// The requests in flight, other than Produce, Fetch and those below. Never null.
   std::unique_ptr<io::FlowSet> flows = std::make_unique<io::FlowSet>();
   /// JoinGroup and SyncGroup, which may wait for minutes. The coordinator's budget limits them. Never null.
   std::unique_ptr<io::FlowSet> rebalances = std::make_unique<io::FlowSet>();
+};
+
+/// How long a connection lasts.
+struct Stay {
+  io::TimePoint began = {};  ///< with its first request
+  bool is_over = false;      ///< it is closed after the next response
 };
 
 /// The client that sent a request.
@@ -136,6 +144,7 @@ struct Caller {
   std::shared_ptr<metadata::RequestOrigin> origin =
       std::make_shared<metadata::RequestOrigin>();         ///< of the latest request
   const Responder::ThrottleTime* throttle_time = nullptr;  ///< of the connection, for requests that carry records
+  std::shared_ptr<Stay> stay = std::make_shared<Stay>();
 
   /// Adds the topic to the connection's recent topics. Call it only while the handler itself runs.
   void note_topic(Direction direction, std::string_view topic) const {

@@ -257,6 +257,7 @@ void Connection::respond(std::uint64_t slot, Result<std::vector<SharedBytes>> re
     response.emplace();
     session_.end();
   }
+  if (caller_.stay->is_over) session_.end();
   session_.large_frame().on_response(slot);
   if (key_ == kSaslHandshakeKey || key_ == kSaslAuthenticateKey) user_.on_logged_in();
   if (returns_records(key_)) {

@@ -44,6 +44,7 @@ Result<RequestHeader> take_header(std::string_view& request) {
 void handle_request(const Context& context, const Caller& caller, const RequestHeader& header, std::string_view body,
                     Responder::Done done, Responder::Wait wait) {
   if (caller.origin->request++ == 0) {
+    caller.stay->began = context.loop.turn_time();
     caller.origin->connection = context.loop.random();
     caller.origin->connected_at = context.metadata.view()->version();
   }

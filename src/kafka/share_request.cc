@@ -8,6 +8,7 @@
 #include "base/refusal_log.h"
 #include "broker/partition_reader.h"
 #include "kafka/handlers/joint_response.h"
+#include "kafka/redirects.h"
 #include "kafka/share_acknowledgements.h"
 #include "kafka/share_queues.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
@@ -255,6 +256,10 @@ io::Flow<> ShareRequest::acquire_last_attempt() {
 io::Flow<> ShareRequest::acquire(Key key, std::size_t parts, bool busy) {
   const FoundPartition partition = find(key);
   if (!partition) co_return fail_fetch(key, partition.error);
+  if (const metadata::ViewPtr view = context_.metadata.view();
+      has_bad_links(context_, *view) && has_better_leader(context_, caller_, *view, *partition)) {
+    co_return fail_fetch(key, KafkaError::kNotLeaderOrFollower);
+  }
   if (!co_await open_queue(key, *partition)) co_return;
   const verbs::Acquire verb{.holder = session_->holder(),
                             .max_records = static_cast<std::uint32_t>(max_records_ / parts),

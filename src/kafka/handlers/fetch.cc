@@ -18,6 +18,7 @@
 #include "kafka/handlers/joint_response.h"
 #include "kafka/handlers/read_fields.h"
 #include "kafka/partitions.h"
+#include "kafka/redirects.h"
 #include "storage/record_batch.h"
 
 namespace walrus::kafka {
@@ -112,6 +113,7 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
     reads_.reserve(count);
     readings_.reserve(count);
     const metadata::ViewPtr view = context_.metadata.view();
+    const bool redirects = has_bad_links(context_, *view);
     const auto add = [&](const FoundTopic& topic, const FetchRequest::Partition& partition_request,
                          auto& partition_response) {
       const std::size_t position = partition_count_++;
@@ -125,6 +127,9 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
         return refuse(partition_response, error);
       }
       if (partition_request.offset < 0) return refuse(partition_response, KafkaError::kOffsetOutOfRange);
+      if (redirects && has_better_leader(context_, caller, *view, *partition)) {
+        return refuse(partition_response, KafkaError::kNotLeaderOrFollower);
+      }
       const auto near = rack_.empty() ? std::nullopt : replica_in_rack(context_, caller, *view, *partition, rack_);
       if (!near && redirect_to_leader(caller, *view, *partition, partition_request, partition_response)) return;
       if (near && near != context_.self) {

@@ -16,6 +16,7 @@
 #include "kafka/handlers/joint_response.h"
 #include "kafka/handlers/share.h"
 #include "kafka/handlers/transactions.h"
+#include "kafka/redirects.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 
 namespace walrus::kafka {
@@ -57,8 +58,11 @@ FindCoordinatorResponse::Coordinator find_coordinator(const Context& context, co
   }
   if (found.error != KafkaError::kNone) return found;
   const metadata::ViewPtr view = context.metadata.view();
-  const auto broker = find_broker(
-      context, caller, *view, type == 1 ? transaction_coordinator(*view, name) : metadata::coordinator_of(*view, name));
+  NodeId coordinator = type == 1 ? transaction_coordinator(*view, name) : metadata::coordinator_of(*view, name);
+  if (coordinator == context.self && context.metadata.contact().is_detached()) {
+    coordinator = metadata::next_coordinator(*view, name, context.self);  // the choice of the other nodes
+  }
+  const auto broker = find_broker(context, caller, *view, coordinator);
   if (!broker) {
     refuse(found, KafkaError::kCoordinatorNotAvailable,
            "its node has no such listener, or no node serves Kafka clients yet");
@@ -179,6 +183,7 @@ void handle_find_coordinator(const Context& context, const Caller& caller, const
   for (const std::string_view name : request.names) {
     response.coordinators.push_back(find_coordinator(context, caller, request.type, name));
   }
+  send_away_if_detached(context, caller);
   responder.send(response);
 }
 

@@ -14,6 +14,7 @@
 #include "kafka/handlers/admin_call.h"
 #include "kafka/partition_states.h"
 #include "kafka/partitions.h"
+#include "kafka/redirects.h"
 #include "metadata/await_barrier.h"
 
 namespace walrus::kafka {
@@ -46,6 +47,12 @@ class Description {
   MetadataResponse without_topics() const {
     MetadataResponse response{
         .nodes = brokers_, .cluster_id = view_->cluster_id().hex(), .controller = broker_id(context_.self)};
+    if (contact().is_detached()) {
+      const auto elsewhere = std::ranges::find_if(brokers_, [this](const MetadataResponse::Node& broker) {
+        return !contact().is_on_side(NodeId(static_cast<std::uint64_t>(broker.id)));
+      });
+      if (elsewhere != brokers_.end()) response.controller = elsewhere->id;
+    }
     for (const NodeId node : std::views::keys(view_->nodes())) {
       if (node == context_.self || view_->is_up(node) || !context_.departed_nodes->contains(node)) continue;
       if (auto broker = find_broker(context_, caller_, *view_, node)) response.nodes.push_back(*std::move(broker));
@@ -58,7 +65,7 @@ class Description {
     const FoundTopic found = find_topic(caller_, Operation::kDescribe, *view_, name);
     error = found.error;
     if (error != KafkaError::kUnknownTopicOrPartition) return found.topic;
-    if (view_->version() == 0) error = KafkaError::kLeaderNotAvailable;
+    if (view_->version() == 0 || contact().is_detached()) error = KafkaError::kLeaderNotAvailable;
     if (!valid_topic(name)) error = KafkaError::kInvalidTopic;
     return nullptr;
   }
@@ -73,9 +80,14 @@ class Description {
   }
 
   MetadataResponse::Partition partition(const metadata::TopicPtr& topic, std::uint32_t index) const {
-    MetadataResponse::Partition state = context_.partition_states.of(*view_, view_->find_partition(*topic, index));
+    const metadata::PartitionPtr info = view_->find_partition(*topic, index);
+    MetadataResponse::Partition state = context_.partition_states.of(*view_, info);
     const bool reachable = std::ranges::count(brokers_, state.leader, &MetadataResponse::Node::id) > 0;
     if (state.leader >= 0 && !reachable) state.leader = broker_id(context_.self);
+    if (!contact().serves(*info) && (!reachable || contact().is_on_side(info->last().leader))) {
+      state.leader = -1;
+      state.error = KafkaError::kLeaderNotAvailable;
+    }
     const std::size_t without_node = shown_replicas(context_.options, *view_, *topic) - state.replicas.size();
     for (const std::int32_t id : placeholder_ids(without_node)) {
       state.replicas.push_back(id);
@@ -85,6 +97,8 @@ class Description {
   }
 
  private:
+  const metadata::Contact& contact() const { return context_.metadata.contact(); }
+
   const Context& context_;
   const Caller& caller_;
   const metadata::ViewPtr view_;
@@ -236,6 +250,7 @@ io::Flow<> handle_metadata(const Context& context, const Caller& caller, const M
     co_await io::for_each(context.loop, creatable.size(), kMaxTopicsCreated,
                           [&](std::size_t i) { return create_missing(context, caller, std::string(creatable[i])); });
   }
+  send_away_if_detached(context, caller);
   responder.send(metadata_response(context, caller, request, *asked));
 }
 
@@ -255,6 +270,7 @@ io::Flow<> handle_describe_topic_partitions(const Context& context, const Caller
     return std::ranges::none_of(request.topics,
                                 [&](const auto& topic) { return is_missing(caller, view, topic.name); });
   });
+  send_away_if_detached(context, caller);
   responder.send(page_of(context, caller, request));
 }
 

@@ -18,6 +18,7 @@
 #include "kafka/handlers/produce_batch.h"
 #include "kafka/handlers/transactions.h"
 #include "kafka/partitions.h"
+#include "kafka/redirects.h"
 #include "kafka/slow_lane.h"
 #include "producers/kafka_producer_ids.h"
 #include "storage/checked_batch.h"
@@ -315,6 +316,7 @@ void handle_produce(const Context& context, const Caller& caller, const ProduceR
   const KafkaError error = request_error(context, caller, request, responder.version());
   const bool by_id = responder.version() >= ProduceRequest::kByIdSince;
   const std::int64_t now_ms = context.loop.wall_ms();
+  const bool redirects = request.acks != 0 && has_bad_links(context, *view);
   const auto pending = std::make_shared<PendingProduce>(context, caller, request, std::move(responder));
   const auto add = [&](const FoundTopic& topic, const ProduceRequest::Partition& partition_request,
                        auto& partition_response, const ProduceRequest::Topic& topic_request) {
@@ -325,6 +327,9 @@ void handle_produce(const Context& context, const Caller& caller, const ProduceR
     const bool of_request = error != KafkaError::kNone && (partition || error != KafkaError::kInvalidRequiredAcks);
     if (of_request) return pending->refuse_part(slot, error);
     if (!partition) return pending->refuse_part(slot, partition.error, topic.message);
+    if (redirects && has_better_leader(context, caller, *view, *partition)) {
+      return pending->refuse_part(slot, KafkaError::kNotLeaderOrFollower);
+    }
     if (const std::size_t max_bytes = admin::max_message_bytes(partition->topic->options); records.size() > max_bytes) {
       return pending->refuse_part(
           slot, KafkaError::kMessageTooLarge,

@@ -47,6 +47,7 @@ inline KafkaError admission_error(ErrorCode code, std::int16_t version) {
     case ErrorCode::kProducerFenced:
     case ErrorCode::kTopicNotFound:
     case ErrorCode::kRefused:
+    case ErrorCode::kDetached:
       return write_error(code);
     default:
       return KafkaError::kNotEnoughReplicas;

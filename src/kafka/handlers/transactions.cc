@@ -3,6 +3,7 @@
 #include "base/refusal_log.h"
 #include "kafka/handlers/groups.h"
 #include "kafka/handlers/joint_response.h"
+#include "kafka/redirects.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 #include "producers/kafka_producer_ids.h"
 #include "transactions/coordinator.h"
@@ -70,9 +71,17 @@ void respond_with(const auto& result, Response response, Responder& responder,
   responder.send(response);
 }
 
+/// Any node coordinates any transaction, but one that keeps failing leaves that to the others.
+KafkaError coordinator_request_error(const Context& context, const Caller& caller, std::string_view transactional_id) {
+  const KafkaError error = transactional_id_error(context, caller, transactional_id);
+  const metadata::ViewPtr view = context.metadata.view();
+  if (error != KafkaError::kNone || !has_bad_links(context, *view)) return error;
+  return transaction_coordinator(*view, transactional_id) == context.self ? error : KafkaError::kNotCoordinator;
+}
+
 KafkaError init_error(const Context& context, const Caller& caller, const InitProducerIdRequest& request) {
   if (request.transactional_id) {
-    const KafkaError error = transactional_id_error(context, caller, *request.transactional_id);
+    const KafkaError error = coordinator_request_error(context, caller, *request.transactional_id);
     if (error != KafkaError::kNone) return error;
   } else if (caller.authorizer != nullptr && !caller.authorizer->check_writer(*caller.user)) {
     return KafkaError::kClusterAuthorizationFailed;
@@ -123,7 +132,7 @@ io::Flow<> handle_add_partitions_to_txn(const Context& context, const Caller& ca
                                         const AddPartitionsToTxnRequest& request, Responder responder) {
   const metadata::ViewPtr view = context.metadata.view();
   auto response = outline_response<AddPartitionsToTxnResponse>(request);
-  KafkaError error = transactional_id_error(context, caller, request.transactional_id);
+  KafkaError error = coordinator_request_error(context, caller, request.transactional_id);
   std::vector<PartitionId> partitions;
   const auto add = [&](const FoundTopic& topic, std::int32_t index, PartitionError& result) {
     const FoundPartition partition = topic.partition(*view, index);
@@ -145,7 +154,7 @@ io::Flow<> handle_add_partitions_to_txn(const Context& context, const Caller& ca
 
 io::Flow<> handle_add_offsets_to_txn(const Context& context, const Caller& caller,
                                      const AddOffsetsToTxnRequest& request, Responder responder) {
-  KafkaError error = transactional_id_error(context, caller, request.transactional_id);
+  KafkaError error = coordinator_request_error(context, caller, request.transactional_id);
   if (error == KafkaError::kNone) error = group_error(caller, metadata::Operation::kRead, request.group);
   if (error == KafkaError::kNone && request.group.size() > metadata::kMaxConsumerGroupBytes) {
     error = KafkaError::kInvalidGroupId;
@@ -158,7 +167,7 @@ io::Flow<> handle_add_offsets_to_txn(const Context& context, const Caller& calle
 
 io::Flow<> handle_end_txn(const Context& context, const Caller& caller, const EndTxnRequest& request,
                           Responder responder) {
-  const KafkaError error = transactional_id_error(context, caller, request.transactional_id);
+  const KafkaError error = coordinator_request_error(context, caller, request.transactional_id);
   if (error != KafkaError::kNone) co_return responder.send(EndTxnResponse{.error = error});
   const auto origin =
       responder.version() < EndTxnRequest::kRaisesEpochSince ? std::optional(*caller.origin) : std::nullopt;
