@@ -41,6 +41,7 @@ enum class PlantedBug {
   kRaftSkipsRestartWait,      ///< a restarted member votes at once
   kQuietProducerIsForgotten,  ///< a leader knows only the producers of the last sealed segment and the open one
   kBatchOvertakesFailedOne,   ///< an unknown producer's batch is appended, although the one before it has failed
+  kNodeIsNeverDetached,       ///< a node that is cut off keeps its clients
 };
 
 inline constexpr auto kPlantedBugNames = std::to_array<std::string_view>({"none",
@@ -74,7 +75,8 @@ inline constexpr auto kPlantedBugNames = std::to_array<std::string_view>({"none"
                                                                           "replica-skips-restart-wait",
                                                                           "raft-skips-restart-wait",
                                                                           "quiet-producer-is-forgotten",
-                                                                          "batch-overtakes-failed-one"});
+                                                                          "batch-overtakes-failed-one",
+                                                                          "node-is-never-detached"});
 
 #ifdef WALRUS_PLANTED_BUGS
 inline PlantedBug planted_bug = PlantedBug::kNone;

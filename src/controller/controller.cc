@@ -35,7 +35,7 @@ constexpr auto kElectionTime = std::chrono::milliseconds(500);
 constexpr auto kRetentionInterval = std::chrono::seconds(1);
 constexpr auto kFutureLogInterval = std::chrono::hours(1);
 
-/// A newer version may send a value that this one does not know.
+/// A newer version may report a value that this one does not know.
 metadata::Degradation known_degradation(std::uint32_t number) {
   return static_cast<metadata::Degradation>(
       std::min<std::uint32_t>(number, std::to_underlying(metadata::Degradation::kDiskFailing)));
@@ -62,7 +62,7 @@ std::string describe(const metadata::View& view, const metadata::SetNodeState& c
   if (change.state() == static_cast<std::uint32_t>(metadata::NodeState::kDown)) {
     return fmt::format("node {} is silent: it gets no new segments", id);
   }
-  const std::string_view reason = metadata::reason_of(known_degradation(change.trouble()));
+  const std::string_view reason = metadata::reason_of(static_cast<metadata::Degradation>(change.trouble()));
   if (!reason.empty()) return fmt::format("node {} leads no topics for now, where another node can: {}", id, reason);
   const metadata::NodeInfo* before = view.find_node(id);
   const bool was_up = before != nullptr && before->state == metadata::NodeState::kUp;
@@ -105,12 +105,14 @@ bool Controller::handle(NodeId from, const io::Message& message) {
   const auto heartbeat = io::parse_header<peer::Heartbeat>(message, peer::HEARTBEAT);
   if (!heartbeat || heartbeat->version() == 0) return true;
   heard_at_ = loop_.now();
-  std::vector<NodeId> unheard;
-  for (const std::uint64_t node : heartbeat->unheard() | std::views::take(limits::kMaxNodes)) {
-    unheard.emplace_back(node);
-  }
-  liveness_.heard(from, loop_.now(), known_degradation(heartbeat->trouble()), std::move(unheard));
+  if (is_unreachable(from)) return true;
+  liveness_.heard(from, loop_.now(), known_degradation(heartbeat->trouble()), nodes_in(heartbeat->unheard()),
+                  {nodes_in(heartbeat->unstable()), nodes_in(heartbeat->crashing()), heartbeat->reached()});
   return true;
+}
+
+bool Controller::is_unreachable(NodeId node) const {
+  return links_ != nullptr && links_->contains(node) && links_->at(node).is_broken();
 }
 
 void Controller::tick() {
@@ -133,17 +135,23 @@ void Controller::tick() {
   if (degradation == metadata::Degradation::kDiskFailing && view->level() < metadata::kDiskLevel) {
     degradation = metadata::Degradation::kDiskSlow;  // the nearest that older nodes know
   }
-  liveness_.heard(self_, now, degradation);
-  send_heartbeats(*view, leader, degradation);
+  const LinkReport links = links_ != nullptr ? report_of(*links_, now) : LinkReport();
+  for (const NodeId node : std::views::keys(view->nodes())) {
+    if (is_unreachable(node)) liveness_.forget(node);
+  }
+  liveness_.heard(self_, now, degradation, {}, links);
+  send_heartbeats(*view, leader, degradation, links);
+  if (elected) handover_ = RaftHandover();
   if (leads) plan();
   if (!leads) expiry_.cancel();
   const bool may_evict = excess_bytes_ && proposals_in_flight_ == 0 && metadata::bucket_is_usable(*view);
   if (may_evict && now >= next_eviction_ && !eviction_.in_flight()) eviction_.start(evict(view));
   follow_own_degradation(*view);
+  if (leads) hand_raft_over(*view);
 }
 
 void Controller::send_heartbeats(const metadata::View& view, std::optional<NodeId> leader,
-                                 metadata::Degradation degradation) {
+                                 metadata::Degradation degradation, const LinkReport& links) {
   // A node without a Raft leader cannot serve, and stops its heartbeats: after the time of an election, or at once when
   // it hears no other node either.
   const bool electing =
@@ -154,6 +162,9 @@ void Controller::send_heartbeats(const metadata::View& view, std::optional<NodeI
   heartbeat.set_node_id(self_.value());
   heartbeat.set_version(view.version());
   heartbeat.set_trouble(static_cast<std::uint32_t>(degradation));
+  for (const NodeId node : links.unstable) heartbeat.add_unstable(node.value());
+  for (const NodeId node : links.crashing) heartbeat.add_crashing(node.value());
+  heartbeat.set_reached(static_cast<std::uint32_t>(links.reached));
   for (const auto& [id, node] : view.nodes()) {
     if (to_all && view.is_up(id) && liveness_.lost(id, loop_.now())) heartbeat.add_unheard(id.value());
   }
@@ -169,6 +180,7 @@ void Controller::follow_own_degradation(const metadata::View& view) {
   if (self == nullptr || !view.is_up(self_) || self->degradation == metadata::Degradation::kStopping) return;
   if (self->degradation != std::exchange(logged_degradation_, self->degradation)) {
     if (self->serves()) return log::info("this node leads topics again");
+    code_probe<"a node is unstable">(self->degradation == metadata::Degradation::kUnstable);
     log::warn("other nodes lead the topics of this one, where they can: {}", metadata::reason_of(self->degradation));
   }
   if (self->serves() || !leading_ || !step_down_ || loop_.now() < next_step_down_) return;
@@ -176,6 +188,14 @@ void Controller::follow_own_degradation(const metadata::View& view) {
   for (const auto& [id, node] : view.nodes()) {
     if (node.voter && node.serves()) return step_down_(id);
   }
+}
+
+void Controller::hand_raft_over(const metadata::View& view) {
+  const std::optional<NodeId> next = handover_.next_leader(view, liveness_, self_, loop_.now());
+  if (!next || !step_down_ || loop_.now() < next_step_down_) return;
+  next_step_down_ = loop_.now() + limits::kDegradedPause;
+  log::info("raft: node {} reaches more nodes than this one, and is asked to lead", *next);
+  step_down_(*next);
 }
 
 void Controller::plan() {

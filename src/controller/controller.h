@@ -2,9 +2,10 @@
 // the Raft leader acts.
 //
 // Each limits::kHeartbeatInterval a node sends a heartbeat to all others, saying whether it is degraded
-// (health_check.h) and which nodes it does not hear. At the Raft leader, the planner compares the heartbeats with the
-// node table and proposes changes: a node that was silent for limits::kSuspectAfter is marked down (it gets no new
-// segments), one that sends heartbeats again is marked up. A node that does not know the metadata yet counts as silent.
+// (health_check.h), which nodes it does not hear, and which links are unstable (links/link.h). At the Raft leader, the
+// planner compares the heartbeats with the node table and proposes changes: a node that was silent for
+// limits::kSuspectAfter is marked down (it gets no new segments), one that sends heartbeats again is marked up. A node
+// counts as silent while it does not know the metadata yet, or the link to it is broken.
 // Once a second the Raft leader trims the records that retention (retention.h) does not keep, by its own count of
 // passed time, and deletes abandoned groups and ids (expiry.h). It drops surplus holders of sealed segments; the
 // missing replicas are made by repair.h, on every node.
@@ -23,7 +24,9 @@
 #include "controller/deletion/time_keeper.h"
 #include "controller/departed_nodes.h"
 #include "controller/health_check.h"
+#include "controller/links/link.h"
 #include "controller/liveness.h"
+#include "controller/raft_handover.h"
 #include "controller/repair/held_bytes.h"
 #include "controller/repair/segment_walk.h"
 #include "io/callback_guard.h"
@@ -48,11 +51,14 @@ class Controller {
 
   /// Before start(): the file in which the count of passed time survives restarts (time_keeper.h). Blocking.
   void keep_time_in(io::Disk& disk, std::string path) { time_.keep_in(disk, std::move(path)); }
-  /// Before start(). `step_down` hands the leadership of Raft to a node, when this one is degraded.
+  /// Before start(). `step_down` hands the leadership of Raft to a node, when this one is degraded or reaches fewer
+  /// nodes.
   void watch(DiskSigns disk, std::function<void(NodeId to)> step_down) {
     health_check_.watch(std::move(disk));
     step_down_ = std::move(step_down);
   }
+  /// Before start(). `links` outlives the controller.
+  void watch_links(const Links& links) { links_ = &links; }
   /// Before start(), on a node with a bucket: how many bytes should leave its disk (eviction.h).
   void watch_excess(std::function<std::uint64_t()> excess_bytes) { excess_bytes_ = std::move(excess_bytes); }
   /// Before start().
@@ -72,7 +78,10 @@ class Controller {
  private:
   void follow_own_degradation(const metadata::View& view);
   void tick();
-  void send_heartbeats(const metadata::View& view, std::optional<NodeId> leader, metadata::Degradation degradation);
+  bool is_unreachable(NodeId node) const;
+  void send_heartbeats(const metadata::View& view, std::optional<NodeId> leader, metadata::Degradation degradation,
+                       const LinkReport& links);
+  void hand_raft_over(const metadata::View& view);
   void plan();
   void begin_failovers(const metadata::ViewPtr& view);
   void plan_drops(const metadata::ViewPtr& view);
@@ -90,7 +99,9 @@ class Controller {
   const NodeId self_;
   FindLeader find_leader_;
   const io::Duration repair_grace_;
+  const Links* links_ = nullptr;
   Liveness liveness_;
+  RaftHandover handover_;
   DepartedNodes departed_;
   SegmentWalk walk_;
   struct Held {

@@ -10,13 +10,21 @@ bool is_slowness(metadata::Degradation degradation) {
   return degradation == metadata::Degradation::kDiskSlow || degradation == metadata::Degradation::kStarved;
 }
 
+/// Of the two ends of a bad link the one with more bad links is at fault. In a tie both are at fault: the clients of
+/// each must reach all leaders. `bad_links(node)` gives their other ends.
+bool is_at_fault(NodeId node, const auto& bad_links) {
+  const std::vector<NodeId> others = bad_links(node);
+  return std::ranges::any_of(others, [&](NodeId other) { return bad_links(other).size() <= others.size(); });
+}
+
 }  // namespace
 
-void Liveness::heard(NodeId node, io::TimePoint now, metadata::Degradation degradation, std::vector<NodeId> unheard) {
+void Liveness::heard(NodeId node, io::TimePoint now, metadata::Degradation degradation, std::vector<NodeId> unheard,
+                     LinkReport links) {
   const auto before = heard_.find(node);
   const bool gap = before == heard_.end() || 2 * (now - before->second.at) > suspect_after_;
   const io::TimePoint steady_since = gap ? now : before->second.steady_since;
-  heard_[node] = {.at = now, .steady_since = steady_since, .degradation = degradation, .unheard = std::move(unheard)};
+  heard_[node] = {now, steady_since, degradation, std::move(unheard), std::move(links)};
 }
 
 /// Some nodes do not hear a node that has just died or come back, although no link is broken.
@@ -35,6 +43,23 @@ std::vector<NodeId> Liveness::cut_from(NodeId node, io::TimePoint now) const {
   return others;
 }
 
+std::vector<NodeId> Liveness::unstable_with(NodeId node, io::TimePoint now) const {
+  const auto names = [](const Heard& who, NodeId whom) { return std::ranges::count(who.links.unstable, whom) > 0; };
+  std::vector<NodeId> others;
+  for (const auto& [id, other] : heard_) {
+    if (alive(id, now) && (names(heard_.at(node), id) || names(other, node))) others.push_back(id);
+  }
+  return others;
+}
+
+bool Liveness::keeps_failing(NodeId node, io::TimePoint now) const {
+  const auto has_seen_crashes = [&](const auto& other) {
+    return alive(other.first, now) && std::ranges::count(other.second.links.crashing, node) > 0;
+  };
+  return std::ranges::any_of(heard_, has_seen_crashes) ||
+         is_at_fault(node, [&](NodeId each) { return unstable_with(each, now); });
+}
+
 std::optional<metadata::Degradation> Liveness::degradation(NodeId node, io::TimePoint now) const {
   const auto it = heard_.find(node);
   if (it == heard_.end()) return std::nullopt;
@@ -44,12 +69,11 @@ std::optional<metadata::Degradation> Liveness::degradation(NodeId node, io::Time
   if (reported != metadata::Degradation::kNone && (!is_slowness(reported) || 2 * slow < std::ssize(heard_))) {
     return reported;
   }
-  // Of the two ends of a broken link the one with more broken links is at fault. In a tie both are at fault: the
-  // clients of each must reach all leaders.
-  const std::vector<NodeId> others = cut_from(node, now);
-  const bool at_fault =
-      std::ranges::any_of(others, [&](NodeId other) { return cut_from(other, now).size() <= others.size(); });
-  return at_fault ? metadata::Degradation::kCutOff : metadata::Degradation::kNone;
+  if (is_at_fault(node, [&](NodeId each) { return cut_from(each, now); })) return metadata::Degradation::kCutOff;
+  // If all nodes keep failing, none is better than another.
+  const auto is_stable = [&](const auto& other) { return alive(other.first, now) && !keeps_failing(other.first, now); };
+  const bool is_unstable = keeps_failing(node, now) && std::ranges::any_of(heard_, is_stable);
+  return is_unstable ? metadata::Degradation::kUnstable : metadata::Degradation::kNone;
 }
 
 }  // namespace walrus::controller

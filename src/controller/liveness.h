@@ -11,6 +11,13 @@
 
 namespace walrus::controller {
 
+/// What a node says of its links, as in peer::Heartbeat.
+struct LinkReport {
+  std::vector<NodeId> unstable = {};
+  std::vector<NodeId> crashing = {};
+  std::size_t reached = 0;
+};
+
 class Liveness {
  public:
   /// A node counts as lost when it has sent no heartbeat for longer than this.
@@ -22,7 +29,14 @@ class Liveness {
     heard_.clear();
   }
   /// `unheard`: the nodes whose heartbeats do not reach `node`.
-  void heard(NodeId node, io::TimePoint now, metadata::Degradation degradation = {}, std::vector<NodeId> unheard = {});
+  void heard(NodeId node, io::TimePoint now, metadata::Degradation degradation = {}, std::vector<NodeId> unheard = {},
+             LinkReport links = {});
+  /// The node cannot be reached from here, so it counts as silent whatever it sends.
+  void forget(NodeId node) { heard_.erase(node); }
+  /// LinkReport::reached of a node that is alive, or 0.
+  std::size_t reached_by(NodeId node, io::TimePoint now) const {
+    return alive(node, now) ? heard_.at(node).links.reached : 0;
+  }
 
   /// A heartbeat has arrived since reset(), and not too long ago.
   bool alive(NodeId node, io::TimePoint now) const {
@@ -34,8 +48,8 @@ class Liveness {
     const auto it = heard_.find(node);
     return now - (it != heard_.end() ? it->second.at : since_) > suspect_after_;
   }
-  /// What the node reported last, or that it is cut off; nothing without a heartbeat. Slowness counts only while a
-  /// minority reports it: if most nodes are slow, the rest would be slow too once they had all the load.
+  /// What the node reported last, or that it is cut off or unstable; nothing without a heartbeat. Slowness counts only
+  /// while a minority reports it: if most nodes are slow, the rest would be slow too once they had all the load.
   std::optional<metadata::Degradation> degradation(NodeId node, io::TimePoint now) const;
 
  private:
@@ -44,10 +58,14 @@ class Liveness {
     io::TimePoint steady_since;  // without a gap between its heartbeats
     metadata::Degradation degradation = {};
     std::vector<NodeId> unheard;
+    LinkReport links;
   };
 
   /// The nodes that have a broken link with `node`, while the heartbeats of both ends arrive here.
   std::vector<NodeId> cut_from(NodeId node, io::TimePoint now) const;
+  /// The nodes that are alive and have an unstable link with `node`.
+  std::vector<NodeId> unstable_with(NodeId node, io::TimePoint now) const;
+  bool keeps_failing(NodeId node, io::TimePoint now) const;
   bool is_steady(const Heard& heard, io::TimePoint now) const;
 
   io::Duration suspect_after_;

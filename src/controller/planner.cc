@@ -56,8 +56,9 @@ std::vector<metadata::Command> plan_node_states(const metadata::View& view, cons
     const bool up = node.state == metadata::NodeState::kUp;
     const bool alive = id == self || liveness.alive(id, now);
     const bool knows_degradation = view.level() >= metadata::kDegradationLevel;
-    const metadata::Degradation degradation =
+    metadata::Degradation degradation =
         knows_degradation ? liveness.degradation(id, now).value_or(node.degradation) : node.degradation;
+    if (degradation == metadata::Degradation::kUnstable && view.level() < metadata::kUnstableLevel) degradation = {};
     if (up && id != self && liveness.lost(id, now)) {
       commands.push_back(set_state(node, metadata::NodeState::kDown));
     } else if (alive && (up ? degradation != node.degradation : node.state == metadata::NodeState::kDown)) {

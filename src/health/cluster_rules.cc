@@ -18,12 +18,16 @@ constexpr std::uint64_t kMetadataFullPercent = 99;
 constexpr std::int64_t kLongTransactionMinutes = 5;
 constexpr std::int64_t kLevelRisesWithinMs = 2'000;
 
-void check_members(const std::vector<Member>& members, Findings& findings) {
+void check_members(const std::vector<Member>& members, const std::set<NodeId>& cut_off, Findings& findings) {
   const auto serving = std::ranges::count_if(members, [](const Member& one) { return one.up && one.degraded.empty(); });
   const bool most_serve = 2 * serving > std::ssize(members);
   const bool lacks_voters = std::cmp_less(std::ranges::count_if(members, &Member::voter), kFewestThatTolerateOne);
   for (const Member& member : members) {
-    if (!member.up) {
+    if (!member.up && cut_off.contains(member.id)) {
+      findings.push_back({kind("node_detached"),
+                          fmt::format("node {} runs, but is cut off from the Raft leader", member.id),
+                          "It sends its clients to other nodes, and returns by itself when its links work."});
+    } else if (!member.up) {
       findings.push_back({kind("node_down"), fmt::format("node {} is down", member.id),
                           "Start it again, or remove it if it will not return."});
     } else if (!member.degraded.empty()) {
@@ -132,9 +136,9 @@ void check_backup(const ClusterFacts::Backup& backup, Findings& findings) {
 
 }  // namespace
 
-void check_cluster(const NodeFacts& node, Findings& findings) {
+void check_cluster(const NodeFacts& node, const std::set<NodeId>& cut_off, Findings& findings) {
   const ClusterFacts& cluster = node.cluster;
-  check_members(cluster.members, findings);
+  check_members(cluster.members, cut_off, findings);
   check_partitions(cluster, findings);
   check_tolerance(cluster, findings);
   if (std::string risk = rack_risk(cluster); !risk.empty()) {

@@ -80,6 +80,23 @@ std::optional<Tolerance> read_tolerance(Field tolerance) {
   return read;
 }
 
+std::vector<LinkFacts> read_links(Field list) {
+  std::vector<LinkFacts> links;
+  for (const Field one : list.list()) {
+    const auto* const state = std::ranges::find(kLinkStateNames, one["state"].text());
+    if (state == kLinkStateNames.end()) continue;  // of a later version
+    links.push_back({.peer = one["node_id"].node(),
+                     .state = static_cast<LinkState>(state - kLinkStateNames.begin()),
+                     .cause = one["cause"].text(),
+                     .since_ms = one["since_ms"].time(),
+                     .round_trip_us = one["round_trip_us"].time(),
+                     .failures = one["failures"].count(),
+                     .corrupt_frames = one["corrupt_frames"].count(),
+                     .corrupt_ms_ago = one["corrupt_ms_ago"].time()});
+  }
+  return links;
+}
+
 std::string largest_table(const std::vector<Field>& tables) {
   const auto largest = std::ranges::max_element(tables, {}, [](Field table) { return table["bytes"].count(); });
   return largest == tables.end() ? "" : (*largest)["name"].text();
@@ -132,6 +149,8 @@ std::optional<NodeFacts> parse_facts(std::string_view text) {
                  .test_copy = metrics["test_copy"].text(),
                  .has_joined = metrics["cluster_id"].exists(),
                  .has_leader = metrics["leader_id"].exists(),
+                 .is_detached = metrics["detached"].flag(),
+                 .links = read_links(metrics["links"]),
                  .clock_ms = metrics["clock_ms"].time(),
                  .uptime_ms = metrics["uptime_ms"].time(),
                  .problems = read_problems(metrics["problems"]),

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/link_state.h"
 #include "base/problems.h"
 
 namespace walrus::health {
@@ -36,6 +37,18 @@ struct Tolerance {
 struct ReportedProblem {
   std::string kind;  ///< may be one that only a later version knows
   Problem problem;
+};
+
+/// A node's link to another node.
+struct LinkFacts {
+  NodeId peer;
+  LinkState state = LinkState::kUp;
+  std::string cause = {};     ///< why there is no connection
+  std::int64_t since_ms = 0;  ///< how long it has worked, or has not
+  std::int64_t round_trip_us = 0;
+  std::uint64_t failures = 0;        ///< since the start
+  std::uint64_t corrupt_frames = 0;  ///< from the peer, since the start
+  std::int64_t corrupt_ms_ago = 0;   ///< the last of them
 };
 
 struct ClusterFacts {
@@ -79,6 +92,8 @@ struct NodeFacts {
   std::string test_copy = {};
   bool has_joined = true;
   bool has_leader = true;
+  bool is_detached = false;
+  std::vector<LinkFacts> links = {};
   std::int64_t clock_ms = 0;  ///< since 1970
   std::int64_t uptime_ms = 0;
   std::vector<ReportedProblem> problems = {};

@@ -35,7 +35,9 @@ inline constexpr auto kKinds = std::to_array<Kind>({
     {"refused", Severity::kError},
     {"other_cluster", Severity::kError},
     {"node_down", Severity::kError},
+    {"node_detached", Severity::kError},
     {"node_degraded", Severity::kError},
+    {"link_broken", Severity::kError},
     {"not_voting", Severity::kError},
     {"unchecked", Severity::kError},
     {"under_replicated", Severity::kError, "topics"},
@@ -54,6 +56,8 @@ inline constexpr auto kKinds = std::to_array<Kind>({
 
     {"no_failure_tolerated", Severity::kWarning},
     {"rack_failure_not_tolerated", Severity::kWarning},
+    {"link_unstable", Severity::kWarning},
+    {"link_corrupts", Severity::kWarning},
     {"disk_nearly_full", Severity::kWarning},
     {"disk_filling", Severity::kWarning},
     {"no_space_for_repair", Severity::kWarning},

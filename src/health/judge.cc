@@ -18,11 +18,17 @@ namespace {
 
 constexpr std::int64_t kClockToleranceMs = 2'000;
 
+bool is_marked_down(NodeId node, const NodeFacts& newest) {
+  return std::ranges::any_of(newest.cluster.members, [node](const auto& one) { return one.id == node && !one.up; });
+}
+
+/// The cluster goes on without the node.
+bool is_left_out(const NodeFacts& node, const NodeFacts& newest) {
+  return newest.has_leader && !newest.is_detached && is_marked_down(node.id, newest);
+}
+
 void check_failure(const Survey::Failure& failure, const NodeFacts* newest, Findings& findings) {
-  const auto is_it_and_down = [&](const ClusterFacts::Member& member) {
-    return member.id == failure.node && !member.up;
-  };
-  if (newest != nullptr && std::ranges::any_of(newest->cluster.members, is_it_and_down)) return;
+  if (newest != nullptr && is_marked_down(failure.node, *newest)) return;
   const std::string who = failure.address.empty() ? fmt::format("node {}", failure.node) : failure.address;
   if (failure.refused) {
     findings.push_back({kind("refused"), fmt::format("the request to {} is refused: {}", who, failure.cause),
@@ -104,16 +110,21 @@ Verdict judge(const Survey& survey) {
   Findings findings;
   std::set<std::string> versions;
   for (const Survey::Failure& failure : survey.failures) check_failure(failure, newest, findings);
+  std::vector<const NodeFacts*> members;
+  for (const Survey::Answer& answer : survey.answers) {
+    if (!is_in_other_cluster(answer.facts, *newest)) members.push_back(&answer.facts);
+  }
+  const std::set<NodeId> cut_off = check_links(members, findings);
   for (const Survey::Answer& answer : survey.answers) {
     if (is_in_other_cluster(answer.facts, *newest)) {
       findings.push_back(other_cluster(answer.facts, *newest));
       continue;
     }
-    check_node(answer.facts, findings);
+    check_node(answer.facts, cut_off.contains(answer.facts.id) && is_left_out(answer.facts, *newest), findings);
     check_clock(answer, survey.caller, findings);
     versions.insert(answer.facts.version);
   }
-  if (newest != nullptr) check_cluster(*newest, findings);
+  if (newest != nullptr) check_cluster(*newest, cut_off, findings);
   if (newest != nullptr && !newest->test_copy.empty()) {
     findings.push_back({kind("test_copy"), "this cluster is the test copy " + newest->test_copy,
                         "It makes no backup. If it is meant to be the original, delete the file `test_copy` of each "

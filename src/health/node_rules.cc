@@ -101,15 +101,18 @@ void check_background_work(const NodeFacts& node, Findings& findings) {
 
 }  // namespace
 
-void check_node(const NodeFacts& node, Findings& findings) {
-  if (!node.has_leader) {
+void check_node(const NodeFacts& node, bool is_cut_off, Findings& findings) {
+  std::vector<ReportedProblem> problems = node.problems;
+  if (is_cut_off) {  // other nodes lead its partitions by now
+    std::erase_if(problems, [](const ReportedProblem& one) { return one.kind == "unwritable"; });
+  } else if (!node.has_leader || node.is_detached) {
     findings.push_back({kind("no_raft_leader"), fmt::format("node {} knows no Raft leader", node.id),
                         node.has_joined
                             ? "Start nodes until a majority of the voters is up, and check that they reach each other."
                             : "It has a new data directory, and its log says why it has not joined a cluster. Check "
                               "that its volume is mounted. A new cluster waits for all nodes in --join."});
   }
-  add_reported(node.problems, fmt::format("node {}: ", node.id), findings);
+  add_reported(problems, fmt::format("node {}: ", node.id), findings);
   check_disk(node, findings);
   for (const CertificateExpiry& certificate : node.certificates) check_certificate(node, certificate, findings);
   check_logins(node, findings);

@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,10 +16,12 @@ namespace walrus::health {
 
 using Findings = std::vector<Finding>;
 
-/// Adds what is wrong with the node itself.
-void check_node(const NodeFacts& node, Findings& findings);
-/// Adds what is wrong with the cluster, as this node sees it.
-void check_cluster(const NodeFacts& node, Findings& findings);
+/// Adds what is wrong with the node itself. `is_cut_off`: it has no Raft leader, while other nodes have one.
+void check_node(const NodeFacts& node, bool is_cut_off, Findings& findings);
+/// Adds what is wrong with the cluster, as this node sees it. The nodes in `cut_off` run, whatever it says of them.
+void check_cluster(const NodeFacts& node, const std::set<NodeId>& cut_off, Findings& findings);
+/// Adds what is wrong with the links of these nodes. Returns the nodes that run, and are at an end of a broken link.
+std::set<NodeId> check_links(const std::vector<const NodeFacts*>& nodes, Findings& findings);
 
 /// `prefix` begins each text.
 inline void add_reported(const std::vector<ReportedProblem>& problems, const std::string& prefix, Findings& findings) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/planted_bug.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/nodes/full_disks.h"
 #include "metadata/state/nodes/placement.h"
@@ -94,9 +95,16 @@ Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Di
   const raft::Metrics member = metadata.status();
   self->repair_counters_.damage_found += member.mended_files + (member.damaged ? 1 : 0);
   self->node_table_ = follow_node_table(metadata.client(), transport, self->id(), LostNode::kWait);
-  self->controller_ = std::make_unique<controller::Controller>(
-      loop, transport, metadata.client(), self->id(), [&metadata] { return metadata.status().leader_id; },
-      self->options_.leader.restart_grace);
+  const auto find_leader = [&metadata] { return metadata.status().leader_id; };
+  const auto set_contact = [&metadata](metadata::Contact contact) {
+    if (planted(PlantedBug::kNodeIsNeverDetached))
+      contact.state = std::min(contact.state, metadata::Contact::State::kWaiting);
+    metadata.set_contact(contact);
+  };
+  self->links_ = std::make_unique<controller::LinkWatch>(
+      controller::LinkWatch::Parts{loop, transport, metadata.client(), self->id(), find_leader, set_contact});
+  self->controller_ = std::make_unique<controller::Controller>(loop, transport, metadata.client(), self->id(),
+                                                               find_leader, self->options_.leader.restart_grace);
   self->under_replicated_.emplace(self->under_replicated_parts());
   transport.set_handler(std::bind_front(&Node::on_message, self.get()));
   self->scrub_.emplace(NodeScrub::Parts{loop, disk, self->options_.engine.scheduler, metadata, self->repair_counters_,
@@ -155,8 +163,9 @@ void Node::report_no_bucket() { no_bucket_.start(backup::report_no_bucket(loop_,
 
 void Node::start() {
   size_reserve(stored_view_ ? *stored_view_ : *view());
-  stored_view_.reset();
   metadata_->start();
+  links_->start((stored_view_ ? *stored_view_ : *view()).nodes());
+  stored_view_.reset();
   const bool has_lost = recovery_.promises_lost || recovery_.records_lost;
   if (has_lost) lost_promises_.find_bound(loop_, disk_, metadata_->client(), options_.directory);
   if (!stored_segments_.unknown.empty() || !stored_segments_.newest_known.empty()) {
@@ -170,6 +179,7 @@ void Node::start() {
   controller_->watch(
       {.space = [this] { return volume().available(); }, .lags = options_.leader.disk_lags, .fails = &disk_fails_},
       [this](NodeId to) { metadata_->step_down(to); });
+  controller_->watch_links(links_->all());
   controller_->start();
   disk_report_.start(report_disk_use(loop_, metadata_->client(), volume(), id()));
   scrub_->start(has_lost || recovery_.has_short_segment || repair_counters_.damage_found > 0);
@@ -276,7 +286,7 @@ void Node::size_reserve(const metadata::View& view) {
 void Node::on_message(NodeId from, io::Message message, io::Reply reply) {
   if (metadata_->handle(from, message, reply) || controller_->handle(from, message) || !reply) return;
   if (message.type == peer::QUORUM) return reply(quorum_response(metadata_->status()));
-  if (message.type == peer::ROUND_TRIP) return reply(io::Message{.type = peer::ROUND_TRIP});
+  if (message.type == peer::ROUND_TRIP) return reply(links_->answer(from, message));
   if (message.type == peer::PASSED_TIME) return reply(controller_->tell_passed_time());
   if (message.type == peer::UNDER_REPLICATED) return under_replicated_->respond(from, std::move(reply));
   if (other_calls_) return other_calls_(from, std::move(message), std::move(reply));
@@ -316,6 +326,7 @@ io::Flow<> Node::stop(StopSteps steps) {
   if (steps.close_peers) co_await steps.close_peers();
   co_await on_each_shard(&Shard::close_store);
   controller_->stop();
+  links_->stop();
   co_await leave_raft();
 }
 

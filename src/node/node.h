@@ -22,6 +22,7 @@
 #include "cleaner/cleaner_context.h"
 #include "consumer_groups/coordinator.h"
 #include "controller/controller.h"
+#include "controller/links/link_watch.h"
 #include "controller/repair/repair.h"
 #include "io/charged_disk.h"
 #include "io/flow.h"
@@ -78,6 +79,7 @@ class Node {
   /// For metadata::PartitionHealth::add().
   std::set<NodeId> unreachable_nodes() const;
   NodeScrub& scrub() { return *scrub_; }
+  controller::LinkWatch& links() const { return *links_; }
 
   NodeId id() const { return options_.leader.self; }
   metadata::MetadataService& metadata() const { return *metadata_; }
@@ -128,6 +130,7 @@ class Node {
   std::unique_ptr<metadata::MetadataService> metadata_;
   metadata::MetadataClient::Subscription node_table_;
   metadata::MetadataClient::Subscription reserve_;
+  std::unique_ptr<controller::LinkWatch> links_;
   std::unique_ptr<controller::Controller> controller_;
   io::RunningFlow no_bucket_;
   io::RunningFlow disk_report_;
@@ -148,6 +151,7 @@ class Node {
   broker::ShardDirectory brokers_;
   consumer_groups::CoordinatorDirectory coordinators_;
   io::ShardDirectory<const kafka::Context> kafka_contexts_;
+  const std::shared_ptr<kafka::SentAway> sent_away_ = std::make_shared<kafka::SentAway>();
 
   BucketFor bucket_for_;
   backup::Options backup_options_ = {};

@@ -27,15 +27,25 @@ void apply(const metadata::View* before, const metadata::View& now, io::Transpor
   }
 }
 
+/// Calls to the other side would only wait for their timeout.
+void hang_up_on_other_side(const metadata::MetadataClient& metadata, io::Transport& transport) {
+  if (!metadata.contact().is_detached()) return;
+  for (const metadata::ViewPtr view = metadata.view(); const auto& [id, node] : view->nodes()) {
+    if (!metadata.contact().is_on_side(id)) transport.hang_up(id, "this node is detached");
+  }
+}
+
 }  // namespace
 
 metadata::MetadataClient::Subscription follow_node_table(metadata::MetadataClient& metadata, io::Transport& transport,
                                                          NodeId self, LostNode lost_node) {
   apply(nullptr, *metadata.view(), transport, self, lost_node);
-  return metadata.subscribe(
-      [&transport, self, lost_node](const metadata::ViewPtr& before, const metadata::ViewPtr& now) {
+  auto views =
+      metadata.subscribe([&transport, self, lost_node](const metadata::ViewPtr& before, const metadata::ViewPtr& now) {
         apply(before.get(), *now, transport, self, lost_node);
       });
+  if (lost_node != LostNode::kHangUp) return views;
+  return metadata.subscribe_to_contact([&metadata, &transport, views] { hang_up_on_other_side(metadata, transport); });
 }
 
 Status check_against_node_table(const metadata::View& view, NodeId node, const Uuid& disk_id,

@@ -205,6 +205,7 @@ void Shard::open_kafka_side() {
                                 .query_quorum = quorum,
                                 .disk_space = disk_space,
                                 .counters = counters_,
+                                .sent_away = node_.sent_away_,
                                 .shards = &node_.kafka_contexts_});
   node_.coordinators_.shards.at(number_) = {.loop = &loop, .service = &*coordinator_};
   node_.kafka_contexts_.shards.at(number_) = {.loop = &loop, .service = &*kafka_};

@@ -9,12 +9,10 @@
 
 #include "metadata/state/access/access.h"
 #include "metadata/state/budget.h"
-#include "peer.pb.h"
 
 namespace walrus::server {
 namespace {
 
-constexpr auto kProbeInterval = std::chrono::seconds(1);
 constexpr std::int64_t kRefusedTokensKeptMs = 600'000;
 
 std::vector<stats::NodeMetrics::Disk> disks_of(const node::Node& node) {
@@ -30,6 +28,22 @@ std::vector<metadata::NodeInfo> members_for_clients(const metadata::View& view, 
     if (former.is_banned(member.peer_address)) member.client_address.clear();
   }
   return members;
+}
+
+std::vector<health::LinkFacts> link_facts(const controller::Links& links, io::TimePoint now) {
+  const auto ms_since = [now](io::TimePoint time) { return (now - time) / std::chrono::milliseconds(1); };
+  std::vector<health::LinkFacts> all;
+  for (const auto& [peer, link] : links) {
+    all.push_back({.peer = peer,
+                   .state = link.state(now),
+                   .cause = link.diagnosis().cause,
+                   .since_ms = ms_since(link.since()),
+                   .round_trip_us = link.round_trip() / std::chrono::microseconds(1),
+                   .failures = link.failures(),
+                   .corrupt_frames = link.corrupt_frames(),
+                   .corrupt_ms_ago = link.corrupt_frames() > 0 ? ms_since(link.corrupt_at()) : 0});
+  }
+  return all;
 }
 
 stats::NodeMetrics::Repair repair_figures(const controller::RepairCounters& repair) {
@@ -133,6 +147,8 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
       .disks = disks_of(context_.node),
       .wal_free_bytes = wal_space ? std::optional(wal_space->free_bytes) : std::nullopt,
       .draining = self != nullptr && self->draining,
+      .is_detached = context_.node.metadata().client().contact().is_detached(),
+      .links = link_facts(context_.node.links().all(), loop_.now()),
       .backup = std::move(backup),
       .mirrors = admin::summarize_mirrors(*view, loop_.wall_ms())};
   add_security(*view, metrics);
@@ -153,28 +169,6 @@ void MetricsSampler::add_security(const metadata::View& view, stats::NodeMetrics
   metrics.certificate_expires = security.certificates().expires();
   metrics.certificates = security.certificates().expiries();
   if (security.provider() != nullptr) metrics.oidc_error = security.provider()->error();
-}
-
-std::map<NodeId, stats::NodeMetrics::Peer> MetricsSampler::sample_peers() {
-  const metadata::ViewPtr view = context_.node.view();
-  const io::TimePoint now = loop_.now();
-  const bool is_due = now >= next_probe_;
-  if (is_due) next_probe_ = now + kProbeInterval;
-  std::map<NodeId, stats::NodeMetrics::Peer> peers;
-  for (const auto& [id, node] : view->nodes()) {
-    if (id == context_.config.node_id || node.state == metadata::NodeState::kRemoved) continue;
-    peers[id].up = transport_.connected(id);
-    if (const auto known = round_trips_.find(id); known != round_trips_.end()) peers[id].round_trip = known->second;
-    if (!is_due) continue;
-    transport_.call(id, {.type = peer::ROUND_TRIP}, kProbeInterval, [this, id, now](const Result<io::Message>& reply) {
-      if (reply) {
-        round_trips_[id] = loop_.now() - now;
-      } else {
-        round_trips_.erase(id);
-      }
-    });
-  }
-  return peers;
 }
 
 }  // namespace walrus::server

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <functional>
-#include <map>
 
 #include "io/posix_disk.h"
 #include "server/shard_thread.h"
@@ -14,15 +13,12 @@ namespace walrus::server {
 
 class MetricsSampler {
  public:
-  /// The references outlive the sampler, and the transport has stopped before the sampler is destroyed.
-  /// `stored_partitions` is the number of partitions in the data directory's metadata.
-  MetricsSampler(io::Loop& loop, io::PosixDisk& disk, io::Transport& transport, const ThreadContext& context,
-                 std::size_t stored_partitions)
-      : loop_(loop), disk_(disk), transport_(transport), context_(context), stored_partitions_(stored_partitions) {}
+  /// The references outlive the sampler. `stored_partitions` is the number of partitions in the data directory's
+  /// metadata.
+  MetricsSampler(io::Loop& loop, io::PosixDisk& disk, const ThreadContext& context, std::size_t stored_partitions)
+      : loop_(loop), disk_(disk), context_(context), stored_partitions_(stored_partitions) {}
 
   void sample(std::move_only_function<void(stats::NodeMetrics)> done);
-  /// Measures the round trip to each other node, but not more than once a second. The times are those measured last.
-  std::map<NodeId, stats::NodeMetrics::Peer> sample_peers();
 
  private:
   stats::NodeMetrics metrics(metadata::PartitionHealth health, Problems problems) const;
@@ -30,15 +26,12 @@ class MetricsSampler {
 
   io::Loop& loop_;
   io::PosixDisk& disk_;
-  io::Transport& transport_;
   const ThreadContext& context_;
   const std::size_t stored_partitions_;
   const io::TimePoint started_ = loop_.now();
   const std::int64_t started_ms_ = loop_.wall_ms();
   stats::HealthScan health_{loop_, context_.config.node_id};
   stats::DiskGrowth disk_growth_;
-  std::map<NodeId, io::Duration> round_trips_;
-  io::TimePoint next_probe_{};
 };
 
 }  // namespace walrus::server

@@ -8,6 +8,7 @@ std::string probe_failure(http::Probe probe, const ProbedServer& server) {
   metadata::MetadataService& metadata = server.node.metadata();
   if (probe != http::Probe::kHealth && server.is_stopping) return "it is stopping";
   if (!metadata.ready() || !metadata.status().leader_id) return "no Raft leader known";
+  if (!metadata.client().in_contact()) return "it cannot reach the Raft leader";
   const std::int64_t expires = server.security.certificates().expires();
   if (expires != 0 && expires < server.now_ms / 1000) return "its certificate has expired";
   if (probe == http::Probe::kCaughtUp && !server.has_caught_up) return "its replicas are catching up";

@@ -95,13 +95,14 @@ Status Server::open_node() {
   const auto check = [this](NodeId node, const Uuid& disk_id, std::uint32_t level) {
     return node::check_against_node_table(*node_->view(), node, disk_id, level);
   };
-  transport_ = std::make_unique<net::PeerTransport>(
-      loop_, self,
-      net::PeerTransportOptions{.channel = io::Channel::kNode,
-                                .identity_check = check,
-                                .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); },
-                                .tls = security_->certificates().calls_nodes(),
-                                .former = &former_addresses_});
+  const net::PeerTransportOptions peers{
+      .identity_check = check,
+      .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); },
+      .tls = security_->certificates().calls_nodes(),
+      .former = &former_addresses_,
+      .on_corrupt_frame =
+          [this](NodeId from) { loop_.post([this, from] { node_->links().note_corrupt_frame(from); }); }};
+  transport_ = std::make_unique<net::PeerTransport>(loop_, self, peers);
   auto options = metadata_options(config_, peer_address_, client_address_, kafka_listeners_);
   options.on_cluster_id = [this](const Uuid& cluster_id) { on_cluster_id(cluster_id); };
   options.on_refused = [this](const Error& reason) { exit_refused(reason.detail); };
@@ -127,9 +128,9 @@ Status Server::open_node() {
       .access_at_start = access_at_start(config_, *security_, stored),
       .metrics = metrics,
       .stats = [this](access::Caller client, auto done) { admin_->overview(std::move(client), std::move(done)); },
-      .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); }});
+      .peers = peers});
   thread_context_->self.cluster_id = identity_.cluster_id;
-  sampler_ = std::make_unique<MetricsSampler>(loop_, disk_, *transport_, *thread_context_,
+  sampler_ = std::make_unique<MetricsSampler>(loop_, disk_, *thread_context_,
                                               stored != nullptr ? stored->partition_count() : 0);
   return open_bucket(stored);
 }
@@ -193,12 +194,7 @@ void Server::open_ports() {
 void Server::open_admin_loop() {
   const std::size_t max_connections =
       std::clamp(disk_.max_open_files() / 8, limits::kMonitoringConnections * 3 / 2, limits::kMaxHttpConnections);
-  const auto sample = [this](std::move_only_function<void(stats::NodeMetrics)> done) {
-    sampler_->sample([this, done = std::move(done)](stats::NodeMetrics sampled) mutable {
-      sampled.peers = sampler_->sample_peers();
-      done(std::move(sampled));
-    });
-  };
+  const auto sample = std::bind_front(&MetricsSampler::sample, sampler_.get());
   admin_ = std::make_unique<AdminLoop>(admin_loop_, *thread_context_,
                                        AdminLoop::NodeSide{.loop = loop_,
                                                            .transport = *transport_,

@@ -24,16 +24,12 @@ Result<std::unique_ptr<ShardThread>> ShardThread::open(ThreadContext& context, s
   std::unique_ptr<ShardThread> self(new ShardThread(loop));
   self->metadata_ = context.node.metadata().client_for(loop);
   metadata::MetadataClient& metadata = *self->metadata_;
-  const auto check = [&metadata](NodeId peer, const Uuid& disk_id, std::uint32_t level) {
+  net::PeerTransportOptions peers = context.peers;
+  peers.channel = io::Channel::shard(number);
+  peers.identity_check = [&metadata](NodeId peer, const Uuid& disk_id, std::uint32_t level) {
     return node::check_against_node_table(*metadata.view(), peer, disk_id, level);
   };
-  self->transport_ = std::make_unique<net::PeerTransport>(
-      loop, context.self,
-      net::PeerTransportOptions{.channel = io::Channel::shard(number),
-                                .identity_check = check,
-                                .on_refused = context.on_refused,
-                                .tls = context.security.certificates().calls_nodes(),
-                                .former = &context.former_addresses});
+  self->transport_ = std::make_unique<net::PeerTransport>(loop, context.self, std::move(peers));
   self->sources_ = std::make_unique<MirrorNetwork>(loop, context.config.node_id, context.config.mirror_credentials_dir);
   const node::Shard::Environment environment{
       .loop = loop,

@@ -44,7 +44,7 @@ struct ThreadContext {
   // Any thread may call these functions, and `done` may run on any thread.
   std::function<void(std::move_only_function<void(stats::NodeMetrics)> done)> metrics;
   std::function<void(access::Caller client, TextDone done)> stats;  ///< builds the reply to STATS
-  std::function<void(const net::PeerRefusal&)> on_refused;
+  net::PeerTransportOptions peers;  ///< of the node loop; a shard has its own channel and identity check
 };
 
 class ShardThread {

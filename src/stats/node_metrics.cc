@@ -129,6 +129,21 @@ Json metadata_json(const NodeMetrics& metrics) {
           {"tables", std::move(tables)}};
 }
 
+Json links_json(const std::vector<health::LinkFacts>& links) {
+  Json list = Json::array();
+  for (const health::LinkFacts& link : links) {
+    list.push_back({{"node_id", link.peer.value()},
+                    {"state", kLinkStateNames[std::to_underlying(link.state)]},
+                    {"cause", link.cause},
+                    {"since_ms", link.since_ms},
+                    {"round_trip_us", works(link.state) ? Json(link.round_trip_us) : Json(nullptr)},
+                    {"failures", link.failures},
+                    {"corrupt_frames", link.corrupt_frames},
+                    {"corrupt_ms_ago", link.corrupt_frames > 0 ? Json(link.corrupt_ms_ago) : Json(nullptr)}});
+  }
+  return list;
+}
+
 std::string metrics_json(const NodeMetrics& metrics) {
   const raft::Metrics& raft = metrics.raft;
   Json json = {{"node_id", raft.node_id.value()},
@@ -190,6 +205,8 @@ std::string metrics_json(const NodeMetrics& metrics) {
                {"refused_tokens", metrics.refused_tokens},
                {"cleaner_paused", metrics.cleaner.paused},
                {"oldest_transaction_age_ms", metrics.transactions.oldest_age_ms},
+               {"detached", metrics.is_detached},
+               {"links", links_json(metrics.links)},
                {"id", raft.node_id.value()},
                {"current_leader", id_or_null(raft.leader_id)},
                {"last_log_index", raft.last_log_index},

@@ -5,10 +5,8 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include <array>
-#include <chrono>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -97,11 +95,8 @@ struct NodeMetrics {
   std::vector<Disk> disks = {};
   std::optional<std::uint64_t> wal_free_bytes = {};  ///< if the WALs have a volume of their own
   bool draining = false;
-  struct Peer {
-    bool up = false;  ///< this node has a connection to it
-    std::optional<std::chrono::nanoseconds> round_trip = {};
-  };
-  std::map<NodeId, Peer> peers = {};
+  bool is_detached = false;                        ///< also in METRICS
+  std::vector<health::LinkFacts> links = {};       ///< also in METRICS
   std::optional<BackupFigures> backup = {};        ///< also in METRICS
   std::vector<admin::MirrorSummary> mirrors = {};  ///< also in METRICS
 
@@ -116,6 +111,7 @@ std::vector<metadata::NodeInfo> members_of(const metadata::View& view);
 
 /// The metadata's budget, and what each table takes of it.
 nlohmann::ordered_json metadata_json(const NodeMetrics& metrics);
+nlohmann::ordered_json links_json(const std::vector<health::LinkFacts>& links);
 std::string metrics_json(const NodeMetrics& metrics);
 
 }  // namespace walrus::stats

@@ -48,6 +48,7 @@ Json report_json(const Report& report) {
           {"copies_failed", report.copies_failed()},
           {"damage_found", report.damage_found()},
           {"scrubbed_ms", report.scrubbed_ms() == 0 ? Json() : Json(report.scrubbed_ms())},
+          {"links", links_json(health::parse_facts(report.metrics()).value_or(health::NodeFacts()).links)},
           {"rates", rates_json(rates)}};
 }
 

@@ -16,6 +16,7 @@
 #include "base/version.h"
 #include "stats/exposition.h"
 #include "stats/findings.h"
+#include "stats/link_series.h"
 #include "stats/process.h"
 
 namespace walrus::stats {
@@ -210,14 +211,7 @@ void add_node_series(Exposition& out, const NodeMetrics& metrics) {
   out.gauge("draining", "1 while this node is being drained", metrics.draining ? 1 : 0);
   out.family("build_info", "gauge", "1, with the version of walrusd");
   out.sample(label("version", software_version()) + "," + label("node", std::to_string(raft.node_id.value())), 1);
-  out.family("peer_up", "gauge", "1 while this node is connected to the other one");
-  for (const auto& [id, peer] : metrics.peers) out.sample(label("peer", std::to_string(id.value())), peer.up ? 1 : 0);
-  out.family("peer_round_trip_seconds", "gauge", "duration of the last call to the other node");
-  for (const auto& [id, peer] : metrics.peers) {
-    if (peer.round_trip) {
-      out.sample(label("peer", std::to_string(id.value())), std::chrono::duration<double>(*peer.round_trip).count());
-    }
-  }
+  add_link_series(out, metrics);
 }
 
 void add_process_series(Exposition& out, const NodeMetrics& metrics) {

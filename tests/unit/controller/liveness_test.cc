@@ -20,6 +20,7 @@ struct Said {
   Degradation degradation = {};
   std::vector<NodeId> unheard;
   io::Duration until = 2s;
+  LinkReport links = {};
 };
 
 /// Which of five nodes are degraded after two seconds of the heartbeats that `said` describes.
@@ -28,7 +29,7 @@ Numbers is_degraded(std::map<std::uint64_t, Said> said) {
   for (io::Duration now{}; now <= 2s; now += 100ms) {
     for (std::uint64_t node = 1; node <= 5; ++node) {
       if (now <= said[node].until)
-        liveness.heard(NodeId(node), io::TimePoint(now), said[node].degradation, said[node].unheard);
+        liveness.heard(NodeId(node), io::TimePoint(now), said[node].degradation, said[node].unheard, said[node].links);
     }
   }
   Numbers found;
@@ -42,6 +43,21 @@ TEST(Liveness, BlamesTheEndOfABrokenLinkThatHasMoreOfThem) {
   EXPECT_EQ(is_degraded({{2, {.unheard = {NodeId(3)}}}}), (Numbers{2, 3}));
   EXPECT_EQ(is_degraded({{2, {.unheard = {NodeId(3)}}}, {4, {.unheard = {NodeId(3)}}}}), Numbers{3});
   EXPECT_EQ(is_degraded({{2, {.unheard = {NodeId(3)}}}, {3, {.until = 1100ms}}}), Numbers{}) << "node 3 has died";
+}
+
+TEST(Liveness, BlamesANodeThatKeepsFailingUnlessAllDo) {
+  const Said names_3{.links = {.unstable = {NodeId(3)}}};
+  EXPECT_EQ(is_degraded({{1, names_3}, {2, names_3}}), Numbers{3});
+  EXPECT_EQ(is_degraded({{1, names_3}}), (Numbers{1, 3}));
+  EXPECT_EQ(is_degraded({{1, {.links = {.crashing = {NodeId(2), NodeId(3)}}}}}), (Numbers{2, 3}));
+  const auto names_all_but = [](std::uint64_t self) {
+    Said said;
+    for (std::uint64_t other = 1; other <= 5; ++other) {
+      if (other != self) said.links.unstable.emplace_back(other);
+    }
+    return std::pair(self, said);
+  };
+  EXPECT_EQ(is_degraded({names_all_but(1), names_all_but(2), names_all_but(3), names_all_but(4)}), Numbers{});
 }
 
 TEST(Liveness, BelievesSlownessOfAMinorityAlone) {

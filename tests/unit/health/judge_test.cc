@@ -62,6 +62,33 @@ TEST(Judge, FindsWhatIsWrongWithANode) {
   });
 }
 
+TEST(Judge, NamesALinkOnlyIfBothOfItsNodesRun) {
+  const auto first = answer_with(R"({"nodes": [{"node_id": 1}, {"node_id": 2, "up": false}, {"node_id": 3}],
+    "links": [{"node_id": 2, "state": "cannot_connect", "cause": "No route to host", "since_ms": 5000}]})");
+  EXPECT_EQ(kinds_in({.answers = {first}, .failures = {{.node = NodeId(2)}}}), "node_down");
+
+  const auto witness = answer_with(R"({"node_id": 3, "links": [{"node_id": 2, "state": "up", "since_ms": 5000}]})");
+  EXPECT_EQ(kinds_in({.answers = {first, witness}}), "link_broken node_detached");
+  EXPECT_EQ(judge({.answers = {first, witness}}).findings[0].text, "node 1 cannot connect to node 2: No route to host");
+
+  const auto second = answer_with(R"({"node_id": 2, "leader_id": null, "detached": true, "metadata_version": 6,
+    "links": [{"node_id": 1, "state": "cannot_connect", "since_ms": 5000}],
+    "problems": [{"kind": "unwritable", "text": "no quorum", "advice": "Start nodes."}]})");
+  EXPECT_EQ(kinds_in({.answers = {first, second}}), "link_broken node_detached");
+  EXPECT_TRUE(judge({.answers = {first, second}}).findings[0].text.starts_with("node 1 and node 2 cannot connect"));
+}
+
+TEST(Judge, FindsWhatIsWrongWithALink) {
+  expect_kinds({
+      {R"({"links": [{"node_id": 2, "state": "up"}]})", ""},
+      {R"({"links": [{"node_id": 2, "state": "of_next_year", "since_ms": 5000}]})", ""},
+      {R"({"links": [{"node_id": 2, "state": "loses_large_packets", "since_ms": 5000}]})", "link_broken"},
+      {R"({"links": [{"node_id": 2, "state": "unstable"}]})", "link_unstable"},
+      {R"({"links": [{"node_id": 2, "state": "up", "corrupt_frames": 1, "corrupt_ms_ago": 5}]})", "link_corrupts"},
+      {R"({"links": [{"node_id": 2, "state": "up", "corrupt_frames": 1, "corrupt_ms_ago": 600000}]})", ""},
+  });
+}
+
 TEST(Judge, FindsWhatIsWrongWithTheCluster) {
   expect_kinds({
       {R"({"nodes": [{}, {"up": false}, {"trouble": "disk full"}]})", "node_down node_degraded"},
