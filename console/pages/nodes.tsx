@@ -9,6 +9,7 @@ import { go, href } from "../ui/route";
 import { Table } from "../ui/table";
 import { Amount, Facts, Failure, State, UserText } from "../ui/text";
 import { Connections } from "./connections";
+import { Links } from "./links";
 
 const FULL_DISK_SHARE = 0.9;
 
@@ -82,6 +83,7 @@ export function NodesPage({ cluster }: { cluster?: Cluster }) {
       </div>
       <Failure error={error} />
       <NodeTable nodes={data?.nodes} />
+      {data && <Links nodes={data.nodes} />}
       {data && <Connections />}
       {data && cluster && <Metadata usage={cluster.metadata} />}
     </>

@@ -135,6 +135,14 @@ groups:
         annotations:
           summary: "No other node of {{ $labels.job }} reaches node {{ $labels.peer }}."
           description: "Check that it runs, and that its internal port can be reached."
+      - alert: WalrusLinkBroken
+        # WalrusNodeUnreachable covers a node that no other reaches.
+        expr: walrus_peer_up == 0 and on (job, peer) max by (job, peer) (walrus_peer_up) == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not reach node {{ $labels.peer }}, although another node does."
+          description: "walrus-cli status names the likely cause."
       - alert: WalrusNodeDegraded
         expr: walrus_in_trouble == 1
         for: 5m
@@ -142,6 +150,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is degraded, and leads no partitions."
           description: "Its /healthz gives the reason. It leads again by itself once the cause is gone."
+      - alert: WalrusLinkUnreliable
+        expr: walrus_findings{kind=~"link_unstable|link_corrupts"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.kind }}."
+          description: "walrus-cli status names the link."
       - alert: WalrusUnderReplicated
         expr: max by (job) (walrus_partitions_short_of_copies) > 0
         for: 10m

@@ -106,6 +106,7 @@ class Operations(ConsoleCase):
         with socket.create_connection(("127.0.0.1", nodes[1].port), 60) as client:
             client.sendall(b"\x07\0\0\0METRICS")
             page.click("Nodes")
+            page.see_column("Links between the nodes", "State", ["up"] * 6)
             page.click("Close", row="text")
             page.submit("Close connection")
             while client.recv(65536):
@@ -117,6 +118,9 @@ class Operations(ConsoleCase):
         page.click("Overview")
         page.see("Node 3 is down.", ".findings")
         page.see("Figures of 2 of 3 nodes")
+        page.click("Nodes")
+        page.see_column("Links between the nodes", "State", ["cannot connect", "cannot connect", "up", "up"])
+        page.see("Node 2 to node 3: cannot connect", "svg.links")
         page.open(nodes[0], "topics/logs?tab=segments")
         page.see("Node 3, down", ".lanes")
 
