@@ -36,6 +36,7 @@ std::vector<std::string> workloads_for(std::string_view name) {
   if (is_among(name, PlantedBug::kQuietProducerIsForgotten, PlantedBug::kBatchOvertakesFailedOne)) {
     return {"quiet-producers"};
   }
+  if (name == "node-is-never-detached") return {"liveness"};
   return {"records"};
 }
 

@@ -36,6 +36,7 @@ struct KafkaClient::Connection : std::enable_shared_from_this<Connection> {
   io::Loop& environment;
   kafka::Caller caller{.user = std::make_shared<access::Caller>()};
   bool given_up = false;
+  Done in_flight = {};
 };
 
 bool is_flexible(std::int16_t key, std::int16_t version) {
@@ -56,11 +57,24 @@ void KafkaClient::use_any_node() {
   if (!up.empty()) node_ = up[random().below(up.size())];
 }
 
+bool KafkaClient::is_connected(NodeId node) const {
+  const auto found = connections_.find(node);
+  return found != connections_.end() && !found->second->given_up;
+}
+
+void KafkaClient::reset(NodeId node) {
+  if (!is_connected(node)) return;
+  const std::shared_ptr<Connection> connection = connections_.at(node);
+  connection->given_up = true;
+  if (connection->in_flight) loop().post([done = connection->in_flight] { done(std::nullopt); });
+}
+
 io::Flow<std::shared_ptr<KafkaClient::Connection>> KafkaClient::connect(NodeId node) {
   if (!cluster_.is_up(node)) co_return nullptr;
   std::shared_ptr<Connection>& connection = connections_[node];
   if (connection && !connection->given_up && !connection->node_loop.stopped()) co_return connection;
   connection = std::make_shared<Connection>(*cluster_.node(node), loop());
+  connection->caller.client_id = id_;
   const KafkaRequest api_versions{
       .key = 18, .on_response = [](kafka::Reader) { return KafkaError::kNone; }, .timeout = 200ms};
   if (co_await deliver({connection, api_versions}) != KafkaError::kNone) co_return nullptr;
@@ -79,8 +93,11 @@ io::Flow<KafkaError> KafkaClient::deliver(Delayed delayed) {
   io::Timer timeout;
   const auto body = co_await io::completion<std::optional<std::string>>([&](auto done) {
     timeout = loop().after(request.timeout, [done] { done(std::nullopt); });
+    delayed.connection->in_flight = done;
     delayed.connection->send(request, done);
   });
+  delayed.connection->in_flight = nullptr;
+  if (delayed.connection->caller.stay->is_over) delayed.connection->given_up = true;
   if (body) co_return request.on_response({*body, request.version, is_flexible(request.key, request.version)});
   delayed.connection->given_up = true;
   ++unanswered_;

@@ -58,6 +58,11 @@ class KafkaClient {
   /// The node for the next requests, until one fails.
   void use(NodeId node) { node_ = node; }
   void use_any_node();
+  void set_id(std::string id) { id_ = std::move(id); }
+  /// False if the connection was never made, or either side has closed it.
+  bool is_connected(NodeId node) const;
+  /// The node's kernel resets the connection: a request in flight gets no response.
+  void reset(NodeId node);
 
   /// One attempt. kRequestTimedOut without a response.
   io::Flow<KafkaError> attempt(KafkaRequest request);
@@ -82,6 +87,7 @@ class KafkaClient {
 
   SimCluster& cluster_;
   NodeId node_;
+  std::string id_;
   std::map<NodeId, std::shared_ptr<Connection>> connections_;
   std::vector<io::Timer> late_;
   double mishaps_ = 0;

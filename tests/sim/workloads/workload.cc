@@ -47,6 +47,9 @@ constexpr auto kKinds = std::to_array<WorkloadKind>({
     // This workload's nodes wait forever after a restart, so it cannot run beside workloads that leave a node down.
     {"lost-writes", "one disk forgets its last writes, while a second node lags and a third is late",
      bad_files_workload, "records", 2, add_lost_writes, true},
+    // This workload has faults of its own, which begin when the run's have ended.
+    {"liveness", "while a majority is connected and other faults last, clients that route as Kafka's do are served",
+     liveness_workload, "", metadata::kUnstableLevel, nullptr, true},
     // This workload does not use the run's own cluster.
     {"mirror-failovers", "two more clusters change roles, as planned and by force, while their topic and group change",
      mirror_failovers_workload, "", metadata::kPromotionLevel, nullptr, true},
