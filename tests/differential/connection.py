@@ -16,9 +16,9 @@ CLOSED, NO_ANSWER = "the connection is closed", "no answer"
 class Connection:
     client_id = b"differ"
 
-    def __init__(self, schemas, port, patience):
+    def __init__(self, schemas, port, patience, host="127.0.0.1"):
         self.schemas, self.asked = schemas, None
-        self.socket = socket.create_connection(("127.0.0.1", port), patience)
+        self.socket = socket.create_connection((host, port), patience)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
 
     def send(self, api, version, request):

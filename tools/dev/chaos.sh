@@ -2,12 +2,19 @@
 # ./dev chaos [--minutes N]: real nodes under real faults, twice for one minute by default: with the clients of walrus-chaos, and
 # with applications of Kafka's current clients (tests/histories/README.md). With other arguments only the first runs
 # (walrus-chaos --help), and with --histories only the second. Data is beside the build (a disk, not a tmpfs), and is kept after
-# a failure.
+# a failure. --links runs the lasting faults of tests/links/README.md.
 
 chaos_histories() {
   build dev walrusd walrus-nemesis
   PYTHONPATH="$ROOT/tools/dev:$ROOT/tests/harness:$ROOT/tests/differential" python3 -B "$ROOT/tests/histories/run.py" \
     --directory "$BUILD_ROOT/ecosystem" --nemesis "$(program dev walrus-nemesis)" "$@"
+}
+
+chaos_links() {
+  ensure_deps test links
+  build dev walrusd walrus-cli
+  PYTHONPATH="$ROOT/tools/dev:$ROOT/tests/harness:$ROOT/tests/differential" python3 -B "$ROOT/tests/links/run.py" \
+    --directory "$BUILD_ROOT/ecosystem" --walrusd "$(program dev walrusd)" --walrus-cli "$(program dev walrus-cli)" "$@"
 }
 
 dev_chaos() {
@@ -20,6 +27,11 @@ dev_chaos() {
         shift
         ;;
       --histories) only_histories=1 ;;
+      --links)
+        shift
+        chaos_links "$@"
+        return
+        ;;
       --exercises)
         shift
         "$ROOT/dev" failover --how all --trials 1 "$@"

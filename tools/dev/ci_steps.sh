@@ -16,9 +16,11 @@ full    planted      planted bugs that the simulator must find
 full    libraft      the tests of Raft, with libraft's assertions
 full    lost-writes  simulated disks that forget their last writes
 full    sites        simulated sites that change roles
+full    liveness     simulated clients, which must be served while faults last
 full    seeds        simulated clusters, which must reach every probe
 full    new-seeds    simulated clusters with seeds that are new in each run
 full    chaos        real nodes under real faults
+full    links        real clients, which must be served while links are broken
 full    asan         ASan and UBSan
 full    tsan         TSan where threads meet, with a mirror and a backup
 full    tsan-cluster TSan in a cluster under load and faults"
@@ -84,6 +86,7 @@ ci_simulate() { "$ROOT/dev" sim --raft-assertions "$@"; }
 ci_step_planted() { "$ROOT/dev" sim --planted-bugs; }
 ci_step_lost_writes() { ci_simulate --all-cores 30 --time 20 --workloads lost-writes; }
 ci_step_sites() { ci_simulate --all-cores 30 --time 1 --workloads mirror-failovers; }
+ci_step_liveness() { ci_simulate --all-cores 200 --time 2 --workloads liveness; }
 ci_step_seeds() { ci_simulate --probes 170 --time 20; }
 
 ci_step_new_seeds() {
@@ -93,6 +96,7 @@ ci_step_new_seeds() {
 }
 
 ci_step_chaos() { "$ROOT/dev" chaos; }
+ci_step_links() { "$ROOT/dev" chaos --links --sample; }
 
 # ci_sanitized <preset> <command…>: TSan writes its reports to files, so that none is lost with the log of a node that
 # a test has killed.
