@@ -45,7 +45,11 @@ LastingFaults::LastingFaults(SimCluster& cluster, std::function<void(NodeId)> on
   description_ = fmt::format("node {} leads Raft", cluster.raft_leader().value_or(NodeId()));
   for (const NodeId node : outside) {
     if (random.chance(0.15)) {
-      flows_.emplace_back().start(crash(node, random.chance(0.5)));
+      const bool returns = random.chance(0.5);
+      description_ += fmt::format("; {} {}", node, returns ? "crashes again and again" : "is dead");
+      if (returns) crashing_[node] = cluster.world().now() + random.between(100ms, 3s);
+      cluster.kill_process(node);
+      on_killed_(node);
       continue;
     }
     const bool all_alike = random.chance(0.4);
@@ -80,15 +84,16 @@ io::Flow<> LastingFaults::flap(NodeId node, NodeId other, io::Duration period) {
   }
 }
 
-io::Flow<> LastingFaults::crash(NodeId node, bool returns) {
-  description_ += fmt::format("; {} {}", node, returns ? "crashes again and again" : "is dead");
-  for (;;) {
-    cluster_.kill_process(node);
-    on_killed_(node);
-    if (!returns) co_return;
-    co_await io::delay(cluster_.world().environment(), cluster_.world().random().between(100ms, 3s));
-    cluster_.restart(node);
-    co_await io::delay(cluster_.world().environment(), cluster_.world().random().between(500ms, 5s));
+void LastingFaults::tick() {
+  for (auto& [node, due] : crashing_) {
+    if (cluster_.world().now() < due) continue;
+    due = cluster_.world().now() + cluster_.world().random().between(100ms, 4s);
+    if (cluster_.is_up(node)) {
+      cluster_.kill_process(node);
+      on_killed_(node);
+    } else {
+      cluster_.restart(node);
+    }
   }
 }
 

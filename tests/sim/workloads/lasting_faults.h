@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <list>
+#include <map>
 #include <set>
 #include <string>
 
@@ -18,16 +19,18 @@ class LastingFaults {
 
   bool is_in_core(NodeId node) const { return core_.contains(node); }
   const std::string& description() const { return description_; }
+  /// Kills and starts the processes that are due. To be called between two tasks of the run.
+  void tick();
   void heal();
 
  private:
   void harm_link(NodeId node, NodeId other, std::uint64_t kind);
   io::Flow<> flap(NodeId node, NodeId other, io::Duration period);
-  io::Flow<> crash(NodeId node, bool returns);
 
   SimCluster& cluster_;
   const std::function<void(NodeId)> on_killed_;
   std::set<NodeId> core_;
+  std::map<NodeId, io::TimePoint> crashing_;  // when each is next killed or started
   std::string description_;
   std::list<io::RunningFlow> flows_;
 };

@@ -46,7 +46,10 @@ class LivenessWorkload : public Workload {
     LastingFaults faults(cluster_, [this](NodeId node) {
       for (Client& client : clients_) client.route.on_killed(node);
     });
-    run_.until_none([&] { return watch(faults); }, kFaultsLast, 100ms);
+    for (const io::TimePoint end = now() + kFaultsLast; now() < end && violation_.empty(); watch(faults)) {
+      cluster_.world().run_for(100ms);
+      faults.tick();
+    }
     flows_.clear();
     faults.heal();
     return violation_.empty() ? "" : violation_ + " (" + faults.description() + ")" + segments_;
@@ -71,8 +74,7 @@ class LivenessWorkload : public Workload {
     segments_ = cluster_.open_segments();
   }
 
-  /// Empty once there is a violation, so that the run ends there.
-  std::string watch(const LastingFaults& faults) {
+  void watch(const LastingFaults& faults) {
     const metadata::ViewPtr view = cluster_.newest_view();
     for (Client& client : clients_) {
       if (client.target.kind == Target::Kind::kPartition) {
@@ -86,7 +88,6 @@ class LivenessWorkload : public Workload {
       found(fmt::format("L6: {} is not served for {} s; {}", client.name, kLongestPause.count(),
                         client.route.last_attempt()));
     }
-    return violation_.empty() ? "goes on" : "";
   }
 
   void start_clients() {
