@@ -210,6 +210,9 @@ void MetadataCore::publish() {
 void MetadataCore::set_contact(const Contact& contact) {
   for (const auto& remote : feeds_) remote->loop.post([remote, contact] { remote->feed.set_contact(contact); });
   feed_.set_contact(contact);
+  if (!contact.is_detached()) return;
+  proposals_.end_all(ErrorCode::kUnavailable);  // from the time when this node led
+  deliver();
 }
 
 void MetadataCore::deliver() {

@@ -10,6 +10,8 @@ namespace walrus::metadata {
 namespace {
 
 constexpr std::chrono::milliseconds kProposalRetryInterval{20};
+/// A former leader that can be reached responds within this time: it learns the outcome from its successor.
+constexpr std::chrono::milliseconds kFormerLeaderGrace{500};
 
 /// Executing the command twice has the same effect and the same result as executing it once.
 bool is_repeatable(const Command& command) {
@@ -43,8 +45,7 @@ void Proposer::propose(const Command& command, ProposeDone done) { start(command
 void Proposer::propose_before_ready(const Command& command, ProposeDone done) { start(command, std::move(done), true); }
 
 void Proposer::start(const Command& command, ProposeDone done, bool before_ready) {
-  auto attempt = std::make_shared<Attempt>(Attempt{.number = next_number_++,
-                                                   .command = command.SerializeAsString(),
+  auto attempt = std::make_shared<Attempt>(Attempt{.command = command.SerializeAsString(),
                                                    .done = std::move(done),
                                                    .deadline = loop_.now() + limits::kCallTimeout,
                                                    .before_ready = before_ready,
@@ -68,9 +69,7 @@ void Proposer::route(AttemptPtr attempt) {
   const bool may_send = attempt->before_ready || (ready && !feed_.contact().is_detached());
   if (!may_send) return retry_later(std::move(attempt));
   if (member_.leads()) return propose_here(std::move(attempt));
-  const auto leader = member_.leader();
-  const auto node = leader ? member_.node_of(*leader) : std::nullopt;
-  if (node) {
+  if (const auto node = leading_node()) {
     forward(std::move(attempt), *node);
   } else {
     retry_later(std::move(attempt));
@@ -92,10 +91,11 @@ void Proposer::propose_here(AttemptPtr attempt) {
 
 void Proposer::forward(AttemptPtr attempt, NodeId leader) {
   io::Message message{.type = peer::PROPOSE, .body = SharedBytes(attempt->command)};
-  forwarded_.emplace(attempt->number, attempt);
+  const std::uint64_t call = next_call_++;
+  forwarded_.emplace(call, Forwarded{attempt, leader});
   transport_.call(leader, std::move(message), attempt->deadline - loop_.now(),
-                  guard_.wrap([this, attempt](Result<io::Message> reply) {
-                    if (forwarded_.erase(attempt->number) == 0) return;  // given up
+                  guard_.wrap([this, attempt, call](Result<io::Message> reply) {
+                    if (forwarded_.erase(call) == 0) return;  // given up
                     if (reply) return on_reply(attempt, *reply);
                     const ErrorCode code = reply.error().code;
                     if (code == ErrorCode::kUnsupported) return finish(attempt, fail(reply.error()));
@@ -120,9 +120,10 @@ void Proposer::on_reply(AttemptPtr attempt, const io::Message& message) {
   if (reply->error() != 0) {
     applied.status = fail(error_from_number(static_cast<std::uint16_t>(reply->error())), reply->detail());
   }
-  forwarded_.emplace(attempt->number, attempt);
-  feed_.wait_for(applied.version, limits::kCallTimeout, guard_.wrap([this, attempt, applied](Status visible) {
-    if (forwarded_.erase(attempt->number) == 0) return;  // given up
+  const std::uint64_t call = next_call_++;
+  forwarded_.emplace(call, Forwarded{attempt, std::nullopt});
+  feed_.wait_for(applied.version, limits::kCallTimeout, guard_.wrap([this, attempt, applied, call](Status visible) {
+    if (forwarded_.erase(call) == 0) return;  // given up
     if (visible) return finish(attempt, applied);
     finish(attempt, fail(ErrorCode::kOutcomeUnknown, "carried out, but not visible here in time"));
   }));
@@ -146,6 +147,24 @@ void Proposer::retry_waiting() {
 
 void Proposer::leader_changed() {
   if (!waiting_.empty()) retry_ = loop_.after(io::Duration(0), [this] { retry_waiting(); });
+  if (!forwarded_.empty()) grace_ = loop_.after(kFormerLeaderGrace, [this] { give_up_former_leaders(); });
+}
+
+std::optional<NodeId> Proposer::leading_node() const {
+  const auto leader = member_.leader();
+  return leader ? member_.node_of(*leader) : std::nullopt;
+}
+
+void Proposer::give_up_former_leaders() {
+  const auto leader = leading_node();
+  if (!leader) return;
+  std::vector<AttemptPtr> unanswered;
+  std::erase_if(forwarded_, [&](const auto& entry) {
+    const bool is_former = entry.second.awaited && entry.second.awaited != leader;
+    if (is_former) unanswered.push_back(entry.second.attempt);
+    return is_former;
+  });
+  for (const AttemptPtr& attempt : unanswered) on_unknown(attempt, "the Raft leader has changed");
 }
 
 void Proposer::finish(const AttemptPtr& attempt, Result<Applied> result) {
@@ -181,8 +200,8 @@ void Proposer::stop() {
 }
 
 void Proposer::give_up_forwarded() {
-  for (const auto& [number, attempt] : std::exchange(forwarded_, {})) {
-    finish(attempt, fail(ErrorCode::kOutcomeUnknown));
+  for (const auto& [call, forwarded] : std::exchange(forwarded_, {})) {
+    finish(forwarded.attempt, fail(ErrorCode::kOutcomeUnknown));
   }
 }
 

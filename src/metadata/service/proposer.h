@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -36,14 +37,13 @@ class Proposer {
   /// Commits a no-op. All callers that come while a no-op is in flight share the next no-op.
   void barrier(io::Done done);
 
-  /// Commands that wait for a leader are retried.
+  /// Commands that wait for a leader are retried. Those that a former leader does not answer get an unknown outcome.
   void leader_changed();
   /// Waiting commands end with kShuttingDown, those that were sent to another node with kOutcomeUnknown.
   void stop();
 
  private:
   struct Attempt {
-    std::uint64_t number;
     std::string command;
     ProposeDone done;
     io::TimePoint deadline;
@@ -52,6 +52,10 @@ class Proposer {
     bool perhaps_applied = false;  // by an earlier attempt
   };
   using AttemptPtr = std::shared_ptr<Attempt>;
+  struct Forwarded {
+    AttemptPtr attempt;
+    std::optional<NodeId> awaited;  // none: it has responded, and the command is not visible here yet
+  };
 
   void start(const Command& command, ProposeDone done, bool before_ready);
   void route(AttemptPtr attempt);
@@ -64,6 +68,8 @@ class Proposer {
   void retry_waiting();
   void finish(const AttemptPtr& attempt, Result<Applied> result);
   void start_barrier();
+  std::optional<NodeId> leading_node() const;
+  void give_up_former_leaders();
   void give_up_forwarded();
 
   io::Loop& loop_;
@@ -72,10 +78,11 @@ class Proposer {
   ViewFeed& feed_;
   const AcceptProposal accept_;
   const MetadataClient::Subscription contact_;
-  std::vector<AttemptPtr> waiting_;                // for a leader
-  std::map<std::uint64_t, AttemptPtr> forwarded_;  // to another node, by number
+  std::vector<AttemptPtr> waiting_;               // for a leader
+  std::map<std::uint64_t, Forwarded> forwarded_;  // to another node, by the number of the call
   io::Timer retry_;
-  std::uint64_t next_number_ = 0;
+  io::Timer grace_;
+  std::uint64_t next_call_ = 0;
   std::size_t attempts_ = 0;
   std::size_t bytes_ = 0;
   std::vector<io::Done> next_barrier_;
