@@ -24,7 +24,7 @@ bool has_moved(KafkaError error) {
 }  // namespace
 
 RoutingClient::RoutingClient(SimCluster& cluster, const std::string& id, Target target)
-    : cluster_(cluster), client_(cluster), target_(std::move(target)) {
+    : cluster_(cluster), client_(cluster), target_(std::move(target)), next_node_(cluster.world().random().below(64)) {
   client_.set_id(id);
 }
 
@@ -62,8 +62,8 @@ io::Flow<KafkaError> RoutingClient::call(KafkaRequest request) {
   for (;; co_await io::delay(cluster_.world().environment(), kClientBackoff)) {
     if (route_ == NodeId()) {
       const std::vector<NodeId> nodes = cluster_.ids();
-      const NodeId any = nodes[cluster_.world().random().below(nodes.size())];
-      co_await ask(client_.is_connected(used_last_) ? used_last_ : any, lookup_request());
+      const NodeId node = client_.is_connected(used_last_) ? used_last_ : nodes[next_node_++ % nodes.size()];
+      co_await ask(node, lookup_request());
       if (route_ == NodeId()) continue;
     }
     const KafkaError error = co_await ask(route_, request);

@@ -1,5 +1,6 @@
 // Finds its way as Kafka's clients do, and no better. It keeps a leader or coordinator until an error says that it has
-// moved, asks the node that it has used last, and waits 30 s for a response. It knows no leader epochs.
+// moved, asks the node that it has used last (after a disconnect, the next in turn), and waits 30 s for a response.
+// It knows no leader epochs.
 #pragma once
 
 #include <cstdint>
@@ -33,6 +34,7 @@ class RoutingClient {
   SimCluster& cluster_;
   KafkaClient client_;
   const Target target_;
+  std::uint64_t next_node_;
   NodeId route_;  // none: to be looked up
   NodeId used_last_;
   std::string last_attempt_;
