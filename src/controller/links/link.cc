@@ -5,10 +5,10 @@ namespace {
 
 constexpr auto kLargeBrokenAfter = 3 * kLargeProbeInterval + kProbeInterval;
 constexpr auto kPeerProbeLasts = 2 * kLargeProbeInterval + kProbeInterval;
-/// Any break may come between a small probe and the large one, but not twice in a row.
+/// Any break loses the large probes of one connection. A second connection shows that small packets still pass.
 constexpr unsigned kFewestLargeLosses = 2;
 /// A connection that a large probe has blocked is made anew within this time.
-constexpr auto kSmallAnswerLasts = 3 * limits::kPeerSilenceLimit;
+constexpr auto kLargeLossLasts = 3 * limits::kPeerSilenceLimit;
 
 }  // namespace
 
@@ -19,7 +19,6 @@ void Link::on_small_answer(const Answer& answer, io::TimePoint sent_at, io::Time
   }
   answer_ = answer;
   answered_at_ = now;
-  small_sent_at_ = sent_at;
   round_trip_ = now - sent_at;
 }
 
@@ -35,8 +34,10 @@ void Link::on_large_answer(io::TimePoint now) {
   diagnosis_ = {};
 }
 
-void Link::on_large_lost(io::TimePoint sent_at) {
-  if (sent_at == small_sent_at_) ++large_lost_;
+void Link::on_large_lost(io::TimePoint sent_at, io::TimePoint now) {
+  if (sent_at <= large_lost_at_) return;  // with the same connection
+  ++large_lost_;
+  large_lost_at_ = now;
 }
 
 void Link::on_corrupt_frame(io::TimePoint now) {
@@ -46,7 +47,7 @@ void Link::on_corrupt_frame(io::TimePoint now) {
 
 void Link::judge(io::TimePoint now, bool is_connected) {
   is_connected_ = is_connected;
-  if (now - answered_at_ > kSmallAnswerLasts) large_lost_ = 0;
+  if (now - large_lost_at_ > kLargeLossLasts) large_lost_ = 0;
   if (is_broken_ || (now - answered_at_ < kBrokenAfter && now - large_answered_at_ < kLargeBrokenAfter)) return;
   is_broken_ = true;
   since_ = now;

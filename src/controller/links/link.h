@@ -31,10 +31,10 @@ class Link {
 
   explicit Link(io::TimePoint now) : since_(now), answered_at_(now), large_answered_at_(now) {}
 
-  // A large probe follows the small one that was sent at the same time.
   void on_small_answer(const Answer& answer, io::TimePoint sent_at, io::TimePoint now);
   void on_large_answer(io::TimePoint now);
-  void on_large_lost(io::TimePoint sent_at);
+  /// The probe was sent, and its connection has ended without an answer.
+  void on_large_lost(io::TimePoint sent_at, io::TimePoint now);
   void on_large_probe_of_peer(io::TimePoint now) { probed_at_ = now; }
   void on_corrupt_frame(io::TimePoint now);
   /// The peer has announced a clean stop, which is no failure.
@@ -75,8 +75,8 @@ class Link {
   io::TimePoint answered_at_;
   io::TimePoint large_answered_at_;
   std::optional<io::TimePoint> probed_at_;  // by the peer's last large probe
-  io::TimePoint small_sent_at_{};           // of the last small probe that was answered
-  unsigned large_lost_ = 0;                 // in a row, each after a small probe that was answered
+  unsigned large_lost_ = 0;                 // connections in a row
+  io::TimePoint large_lost_at_{};
   Answer answer_;
   io::LinkDiagnosis diagnosis_;
   io::Duration round_trip_{};

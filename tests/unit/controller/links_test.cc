@@ -21,11 +21,8 @@ struct ProbedLink {
     for (const io::TimePoint end = now + time; now < end; now += kProbeInterval) {
       link.judge(now, passes != Passes::kNothing);
       if (passes != Passes::kNothing) link.on_small_answer(answer, now, now);
-      if (passes == Passes::kAll) {
-        link.on_large_answer(now);
-      } else {
-        link.on_large_lost(now);
-      }
+      if (passes == Passes::kAll) link.on_large_answer(now);
+      if (passes == Passes::kSmall) link.on_large_lost(now, now);
     }
   }
   LinkState state() const { return link.state(now); }
@@ -53,6 +50,14 @@ TEST(Link, IsBrokenWhileOnlySmallProbesPass) {
   probed.run_for(4s, Passes::kSmall);
   EXPECT_EQ(probed.state(), LinkState::kLosesLargePackets);
   probed.run_for(10s, Passes::kNothing);
+  EXPECT_EQ(probed.state(), LinkState::kCannotConnect);
+}
+
+TEST(Link, DoesNotBlameLargePacketsForTheProbesOfOneConnection) {
+  ProbedLink probed;
+  probed.run_for(1s, Passes::kAll);
+  probed.run_for(2s, Passes::kNothing);
+  for (const io::Duration age : {2s, 1s}) probed.link.on_large_lost(probed.now - age, probed.now);
   EXPECT_EQ(probed.state(), LinkState::kCannotConnect);
 }
 
@@ -100,7 +105,7 @@ class ContactTest : public testing::Test {
       members.push_back({.raft_id = RaftId(node), .node_id = NodeId(node), .role = raft::MemberRole::kVoter});
       if (node > 1) links_.try_emplace(NodeId(node), now_);
     }
-    state_.apply_members(6, members);
+    state_.set_members(members);
   }
 
   metadata::Contact run_for(io::Duration time, const std::set<std::uint64_t>& reached, bool has_leader = false) {
