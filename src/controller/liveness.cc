@@ -22,14 +22,14 @@ bool is_at_fault(NodeId node, const auto& bad_links) {
 void Liveness::heard(NodeId node, io::TimePoint now, metadata::Degradation degradation, std::vector<NodeId> unheard,
                      LinkReport links) {
   const auto before = heard_.find(node);
-  const bool gap = before == heard_.end() || 2 * (now - before->second.at) > suspect_after_;
+  const bool gap = before == heard_.end() || !is_recent(before->second, now);
   const io::TimePoint steady_since = gap ? now : before->second.steady_since;
   heard_[node] = {now, steady_since, degradation, std::move(unheard), std::move(links)};
 }
 
 /// Some nodes do not hear a node that has just died or come back, although no link is broken.
 bool Liveness::is_steady(const Heard& heard, io::TimePoint now) const {
-  return 2 * (now - heard.at) <= suspect_after_ && now - heard.steady_since >= suspect_after_;
+  return is_recent(heard, now) && now - heard.steady_since >= suspect_after_;
 }
 
 std::vector<NodeId> Liveness::cut_from(NodeId node, io::TimePoint now) const {
@@ -73,7 +73,11 @@ std::optional<metadata::Degradation> Liveness::degradation(NodeId node, io::Time
   // If all nodes keep failing, none is better than another.
   const auto is_stable = [&](const auto& other) { return alive(other.first, now) && !keeps_failing(other.first, now); };
   const bool is_unstable = keeps_failing(node, now) && std::ranges::any_of(heard_, is_stable);
-  return is_unstable ? metadata::Degradation::kUnstable : metadata::Degradation::kNone;
+  if (is_unstable) return metadata::Degradation::kUnstable;
+  // The links of a node that is falling silent, or has just come back and misses others, are not judged yet.
+  const Heard& own = it->second;
+  if (!is_recent(own, now) || (!is_steady(own, now) && !own.unheard.empty())) return std::nullopt;
+  return metadata::Degradation::kNone;
 }
 
 }  // namespace walrus::controller

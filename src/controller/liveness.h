@@ -48,8 +48,8 @@ class Liveness {
     const auto it = heard_.find(node);
     return now - (it != heard_.end() ? it->second.at : since_) > suspect_after_;
   }
-  /// What the node reported last, or that it is cut off or unstable; nothing without a heartbeat. Slowness counts only
-  /// while a minority reports it: if most nodes are slow, the rest would be slow too once they had all the load.
+  /// What the node reported last, or that it is cut off or unstable; nothing while that is not known. Slowness counts
+  /// only while a minority reports it: if most nodes are slow, the rest would be slow too once they had all the load.
   std::optional<metadata::Degradation> degradation(NodeId node, io::TimePoint now) const;
 
  private:
@@ -66,6 +66,7 @@ class Liveness {
   /// The nodes that are alive and have an unstable link with `node`.
   std::vector<NodeId> unstable_with(NodeId node, io::TimePoint now) const;
   bool keeps_failing(NodeId node, io::TimePoint now) const;
+  bool is_recent(const Heard& heard, io::TimePoint now) const { return 2 * (now - heard.at) <= suspect_after_; }
   bool is_steady(const Heard& heard, io::TimePoint now) const;
 
   io::Duration suspect_after_;

@@ -28,13 +28,14 @@ Numbers is_degraded(std::map<std::uint64_t, Said> said) {
   Liveness liveness(1s);
   for (io::Duration now{}; now <= 2s; now += 100ms) {
     for (std::uint64_t node = 1; node <= 5; ++node) {
-      if (now <= said[node].until)
-        liveness.heard(NodeId(node), io::TimePoint(now), said[node].degradation, said[node].unheard, said[node].links);
+      if (now > said[node].until) continue;
+      liveness.heard(NodeId(node), io::TimePoint(now), said[node].degradation, said[node].unheard, said[node].links);
     }
   }
   Numbers found;
   for (std::uint64_t node = 1; node <= 5; ++node) {
-    if (liveness.degradation(NodeId(node), io::TimePoint(2s)) != Degradation::kNone) found.insert(node);
+    const auto judged = liveness.degradation(NodeId(node), io::TimePoint(2s));
+    if (judged.value_or(Degradation::kNone) != Degradation::kNone) found.insert(node);
   }
   return found;
 }
@@ -43,6 +44,16 @@ TEST(Liveness, BlamesTheEndOfABrokenLinkThatHasMoreOfThem) {
   EXPECT_EQ(is_degraded({{2, {.unheard = {NodeId(3)}}}}), (Numbers{2, 3}));
   EXPECT_EQ(is_degraded({{2, {.unheard = {NodeId(3)}}}, {4, {.unheard = {NodeId(3)}}}}), Numbers{3});
   EXPECT_EQ(is_degraded({{2, {.unheard = {NodeId(3)}}}, {3, {.until = 1100ms}}}), Numbers{}) << "node 3 has died";
+}
+
+TEST(Liveness, DoesNotCallANodeSoundWhileItComesBackOrFallsSilent) {
+  Liveness liveness(1s);
+  const io::TimePoint now{1h};
+  liveness.heard(NodeId(1), now, {}, {NodeId(2)});
+  EXPECT_EQ(liveness.degradation(NodeId(1), now), std::nullopt) << "it misses node 2";
+  liveness.heard(NodeId(1), now + 100ms);
+  EXPECT_EQ(liveness.degradation(NodeId(1), now + 100ms), Degradation::kNone);
+  EXPECT_EQ(liveness.degradation(NodeId(1), now + 700ms), std::nullopt);
 }
 
 TEST(Liveness, BlamesANodeThatKeepsFailingUnlessAllDo) {
