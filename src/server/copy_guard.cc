@@ -88,11 +88,32 @@ std::optional<std::uint64_t> last_location(io::Disk& disk, const Config& config,
   return parse_number_file(file, disk.read_file(config.node_directory() + "/" + file).value_or(""));
 }
 
-/// The start replaces such a link, and only reads the log that it leads to.
+bool was_last_started_with(io::Disk& disk, const Config& config, const std::string& file,
+                           const std::string& directory) {
+  return last_location(disk, config, file) == location_of(disk, directory);
+}
+
+/// Whether this is the first start of a test copy, which may be the copy of another. `saved`: the directory's mark.
+bool is_new_test_copy(io::Disk& disk, const Config& config, const std::string& saved) {
+  if (!config.test_copy.empty() && config.test_copy != saved) return true;
+  return !saved.empty() && !was_last_started_with(disk, config, "location", config.node_directory());
+}
+
 bool is_link_to_wal_dir(io::Disk& disk, const fs::path& link, const Config& config) {
   std::error_code no_link;
   const fs::path target = link.parent_path() / fs::read_symlink(link, no_link);
   return link.filename() == "wal" && WalRoot(disk, target.parent_path(), config.node_directory()).has_owner();
+}
+
+/// The start turns the link to the copy of the log. The original's log would not do, even for reading: it drops records
+/// once they are in the original's segment files.
+Status check_log_is_copied(const Config& config, const fs::path& link, const fs::path& target) {
+  std::error_code missing;
+  if (!config.wal_dir.empty() && fs::exists(wal_root(config) / link.parent_path().filename(), missing)) return {};
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("--test-copy: {} is a link to the original's write-ahead log. Give the copy of {} that was "
+                          "taken with this directory as --wal-dir. If there is none, take both copies again",
+                          link.string(), target.parent_path().parent_path().string()));
 }
 
 /// Fails if a link in the directory, or on the way to it, may lead to the original's files.
@@ -116,8 +137,10 @@ Status check_links(io::Disk& disk, const Config& config, const std::string& dire
     std::error_code missing;
     if (entry->is_symlink(missing)) {
       const std::string target = fs::canonical(entry->path(), missing);
-      if (missing || target.starts_with(root.string() + "/") || is_link_to_wal_dir(disk, *entry, config)) continue;
-      return refuse(*entry, "a link to " + target);
+      if (missing || target.starts_with(root.string() + "/")) continue;
+      if (!is_link_to_wal_dir(disk, *entry, config)) return refuse(*entry, "a link to " + target);
+      WALRUS_TRY(check_log_is_copied(config, *entry, target));
+      continue;
     }
     if (entry->is_regular_file(missing) && entry->hard_link_count(missing) > 1) {
       return refuse(*entry, "a hard link to a file");
@@ -162,21 +185,23 @@ Status ban_addresses(io::Disk& disk, const Config& config, const net::PeerIdenti
 }  // namespace
 
 Status check_test_copy_links(io::Disk& disk, const Config& config) {
-  if (config.test_copy.empty() || read_test_copy(disk, config) == config.test_copy) return {};
+  if (!is_new_test_copy(disk, config, read_test_copy(disk, config).value_or(""))) return {};
   for (const auto& [file, directory] : located_directories(config)) WALRUS_TRY(check_links(disk, config, directory));
   return {};
 }
 
 Result<std::string> claim_test_copy(io::Disk& disk, const Config& config) {
   WALRUS_ASSIGN(std::string saved, read_test_copy(disk, config));
-  if (config.test_copy.empty() || config.test_copy == saved) return saved;
+  if (!is_new_test_copy(disk, config, saved)) return saved;
   for (const auto& [file, directory] : located_directories(config)) {
-    if (last_location(disk, config, file) != location_of(disk, directory)) continue;
+    if (!was_last_started_with(disk, config, file, directory)) continue;
     return fail(ErrorCode::kInvalidArgument,
-                fmt::format("--test-copy: {} seems to be the original's, since the node was last started with it on "
-                            "this machine. Give a copy of it. If it is one, delete {}/{}",
-                            directory, config.node_directory(), file));
+                fmt::format("--test-copy: {} seems to be {}, since the node was last started with it on this machine. "
+                            "Give a copy of it. If no other node uses it, delete {}/{}",
+                            directory, saved.empty() ? "the original's" : "in use by the test copy " + saved,
+                            config.node_directory(), file));
   }
+  if (config.test_copy.empty() || config.test_copy == saved) return saved;
   WALRUS_TRY(disk.replace_file(test_copy_path(config), with_checksum(config.test_copy + "\n")));
   return config.test_copy;
 }

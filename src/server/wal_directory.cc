@@ -210,6 +210,10 @@ class Placement {
     }
     WALRUS_TRY(root_.has_owner() ? root_.check_owner(own_) : root_.set_owner(own_));
     if (root_.pairing() != WalRoot::Pairing::kSameStart && !is_linked_to_root_ && !logs.empty()) {
+      if (!config_.test_copy.empty()) {
+        return fail(ErrorCode::kIdentityRefused,
+                    root + " has write-ahead logs that were not last used with this test copy. Give its own --wal-dir");
+      }
       return fail(
           ErrorCode::kIdentityRefused,
           fmt::format(

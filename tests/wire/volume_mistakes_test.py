@@ -242,26 +242,53 @@ class CopyOfOneNode(NodeCase):
         linked = {"node_1/topics": os.symlink, "node_1/identity": os.link, "wal/node_1/shard_0": os.symlink,
                   "node_1": os.symlink, "wal/node_1": os.symlink, "wal": os.symlink}
         for number, (path, link) in enumerate(linked.items()):
-            copy = self.node(1)
-            copy.folder = self.folder / f"copy{number}"
-            for directory in "node_1", "wal":
-                shutil.copytree(self.folder / directory, copy.folder / directory, symlinks=True)
+            copy = self.copy_of(self.folder, f"copy{number}")
             (copy.folder / path).rename(copy.folder / "replaced")
             link(self.folder / path, copy.folder / path)
             self.await_exit(self.launch(copy, "--shards", "1", "--wal-dir", copy.folder / "wal", "--test-copy", "trial"), 3)
             self.assertRegex(self.log(copy), f"{path} is a (hard )?link")
+
+    def copy_of(self, folder, name):
+        copy = self.node(1)
+        copy.folder = self.folder / name
+        for directory in "node_1", "wal":
+            shutil.copytree(folder / directory, copy.folder / directory, symlinks=True)
+        return copy
+
+    def test_it_is_refused_without_the_copy_of_the_log(self):
+        original = self.start("--shards", "1", "--wal-dir", self.folder / "wal")
+        self.cli(original, "topic", "create", "logs")
+        self.cli(original, "put", "logs", "1")
+        self.freeze(original)
+        copy = self.copy_of(self.folder, "copy")
+        original.process.send_signal(signal.SIGCONT)
+        original.process.terminate()  # its log drops the record
+        self.await_exit(original, 0)
+        for flags in [], ["--wal-dir", copy.folder / "empty"]:
+            self.await_exit(self.launch(copy, "--shards", "1", "--test-copy", "trial", *flags), 3)
+            self.assertIn("is a link to the original's write-ahead log", self.log(copy))
+        self.await_log(self.launch(copy, "--shards", "1", "--wal-dir", copy.folder / "wal", "--test-copy", "trial"), "is ready")
+        self.assertEqual(Client([copy]).values("logs"), [1])
+
+    def test_a_copy_of_it_is_checked_whatever_its_name(self):
+        self.freeze(self.start("--shards", "1", "--wal-dir", self.folder / "wal"))
+        first = self.copy_of(self.folder, "first")
+        self.await_log(self.launch(first, "--shards", "1", "--wal-dir", first.folder / "wal", "--test-copy", "trial"), "is ready")
+        first.process.terminate()
+        self.await_exit(first, 0)
+        second = self.copy_of(first.folder, "second")
+        for flags in [], ["--test-copy", "trial"]:
+            self.await_exit(self.launch(second, "--shards", "1", "--wal-dir", first.folder / "wal", *flags), 3)
+            self.assertIn("seems to be in use by the test copy trial", self.log(second))
 
     def test_it_takes_its_own_log_while_the_original_goes_on(self):
         original = self.start("--shards", "1", "--wal-dir", self.folder / "wal")
         self.cli(original, "topic", "create", "logs")
         self.cli(original, "put", "logs", "1")
         self.freeze(original)
-        for directory in "node_1", "wal":
-            shutil.copytree(self.folder / directory, self.folder / "copy" / directory, symlinks=True)
+        copy = self.copy_of(self.folder, "copy")
         original.process.send_signal(signal.SIGCONT)
         self.cli(original, "put", "logs", "2")
-        copy = self.node(1)
-        copy.folder = self.folder / "copy"
         self.await_log(self.launch(copy, "--shards", "1", "--wal-dir", self.folder / "copy/wal", "--test-copy", "trial"), "is ready")
         self.assertEqual([Client([node]).values("logs") for node in (copy, original)], [[1], [1, 2]])
 
