@@ -79,6 +79,15 @@ bool add_down_nodes(const metadata::View& view, std::vector<std::string>& effect
   return effects.size() > before;
 }
 
+/// Whether a majority of the voters is up when the node stops.
+bool may_stop(const metadata::View& view, NodeId stopped) {
+  std::ptrdiff_t lead = 0;
+  for (const auto& [id, node] : view.nodes()) {
+    if (node.voter && node.state != metadata::NodeState::kRemoved) lead += id != stopped && view.is_up(id) ? 1 : -1;
+  }
+  return lead > 0;
+}
+
 bool keeps_majority(const metadata::View& view, NodeId removed) {
   std::ptrdiff_t lead = 0;  // of the voters that are up
   bool has_voters = false;
@@ -119,8 +128,12 @@ std::map<NodeId, NodeLoad> node_loads(const metadata::View& view) {
 
 std::vector<std::string> drain_effects(const metadata::View& view, NodeId node, const NodeLoad& load) {
   std::vector<std::string> effects;
+  const bool some_are_down = add_down_nodes(view, effects);
+  if (some_are_down && view.is_up(node) && !may_stop(view, node)) {
+    effects.push_back(fmt::format("Keep node {} running: without it, no majority of the voters is up.", node));
+  }
   const char* const condition =
-      add_down_nodes(view, effects) && load.leads > 0 ? ", if the other nodes that are up can hold a quorum without this one" : "";
+      some_are_down && load.leads > 0 ? ", if the other nodes that are up can hold a quorum without this one" : "";
   effects.push_back(fmt::format("Partitions that get another leader{}: {}.", condition, load.leads));
   add_rack_effect(view, node, effects);
   add_move_effects(load, effects);
@@ -129,9 +142,9 @@ std::vector<std::string> drain_effects(const metadata::View& view, NodeId node, 
         "Replicas that move only when a node that is down returns: {}. New segments can add to them.", load.waiting));
   }
   if (load.stranded > 0) {
-    effects.push_back(fmt::format("Replicas that {}, since no other node can take them: {}. A restart needs no drain.",
+    effects.push_back(fmt::format("Replicas that {}, since no other node can take them: {}.{}",
                                   view.level() >= metadata::kDiskUseLevel ? "stay on the node" : "are dropped",
-                                  load.stranded));
+                                  load.stranded, some_are_down ? "" : " A restart needs no drain."));
   }
   return effects;
 }
@@ -152,13 +165,13 @@ std::vector<std::string> removal_effects(const metadata::View& view, NodeId node
         "No majority of the remaining voters is up. So the removal is refused, and with --lose-data the cluster stops "
         "until they are back.");
   }
-  add_down_nodes(view, effects);
+  const bool some_are_down = add_down_nodes(view, effects);
   add_rack_effect(view, node, effects);
   if (load.last_replicas > 0) {
     effects.push_back(
-        fmt::format("Segments with records that may be on no other running node: {}. Unless it is {}drained first, "
-                    "their partitions can lose records, and stop until `walrus-cli topic recover`.",
-                    load.last_replicas, view.is_up(node) ? "" : "started and "));
+        fmt::format("Segments with records that may be on no other running node: {}. Their partitions can lose "
+                    "records, and stop until `walrus-cli topic recover`. To prevent that, {}drain node {} first.",
+                    load.last_replicas, some_are_down ? "start the nodes that are down, and " : "", node));
   }
   add_move_effects(load, effects);
   if (view.is_up(node) && load.movable() > 0) {
