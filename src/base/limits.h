@@ -37,11 +37,11 @@ inline constexpr std::size_t kClientReadBytes = 128 * kKiB;  ///< read buffer, o
 inline constexpr std::size_t kMaxConnections = 16'384;       ///< default of --max-connections, per node
 inline constexpr auto kPartialFrameTimeout = 30s;            ///< a client silent this long in mid-frame is closed
 inline constexpr auto kStalledReplyTimeout = 60s;            ///< a client that reads nothing this long is closed
-/// How long a client may take to read the last reply before the connection is closed.
 /// A connection whose other machine answers nothing is probed after kKeepAliveIdle, and closed after kVanishedAfter.
 inline constexpr auto kKeepAliveIdle = 60s;
 inline constexpr auto kKeepAliveInterval = 10s;
 inline constexpr auto kVanishedAfter = 120s;
+/// How long a client may take to read the last reply before the connection is closed.
 inline constexpr auto kLingerTimeout = 2s;
 inline constexpr auto kGoodbyeTime = 100ms;  ///< at a clean stop: from the last outcome to closing connections
 inline constexpr auto kDrainTimeout = 5s;    ///< how long a clean stop waits for requests in flight

@@ -44,8 +44,9 @@ std::optional<Result<Offset>> AppendOutcomes::outcome_of(Waiting& waiting, const
   const bool stored = segment->sealed() ? segment->end >= append.end && segment->replicas.size() >= append.min_replicas
                                         : waiting.high_watermark() >= append.end;
   if (stored) return append.first;
-  if (stopped_ || loop_.now() >= append.deadline || !metadata_.contact().serves(*partition))
+  if (stopped_ || loop_.now() >= append.deadline || !metadata_.contact().serves(*partition)) {
     return fail(waiting.unknown);
+  }
   return std::nullopt;
 }
 

@@ -97,8 +97,9 @@ Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Di
   self->node_table_ = follow_node_table(metadata.client(), transport, self->id(), LostNode::kWait);
   const auto find_leader = [&metadata] { return metadata.status().leader_id; };
   const auto set_contact = [&metadata](metadata::Contact contact) {
-    if (planted(PlantedBug::kNodeIsNeverDetached))
+    if (planted(PlantedBug::kNodeIsNeverDetached)) {
       contact.state = std::min(contact.state, metadata::Contact::State::kWaiting);
+    }
     metadata.set_contact(contact);
   };
   self->links_ = std::make_unique<controller::LinkWatch>(

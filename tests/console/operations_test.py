@@ -120,7 +120,8 @@ class Operations(ConsoleCase):
         page.see("Figures of 2 of 3 nodes")
         page.click("Nodes")
         page.see_column("Links between the nodes", "State", ["cannot connect", "cannot connect", "up", "up"])
-        page.see("Node 2 to node 3: cannot connect", "svg.links")
+        bad_arrows = page.run("return [...document.querySelectorAll('svg.links .link.bad title')].map(each => each.textContent)")
+        self.assertEqual(bad_arrows, ["Node 1 to node 3: cannot connect", "Node 2 to node 3: cannot connect"])
         page.open(nodes[0], "topics/logs?tab=segments")
         page.see("Node 3, down", ".lanes")
 

@@ -70,6 +70,7 @@ TEST(UnstableNode, LeadsNothingForAWhileAfterItsSecondCrash) {
   ASSERT_TRUE(cluster.form());
   const NodeId node(3);
   create_led_by(cluster, "logs", "partitions=2", node);
+  cluster.world().run_for(1s);  // for the first probes
   const auto degradation = [&] { return cluster.newest_view()->find_node(node)->degradation; };
   for (const auto expected : {metadata::Degradation::kNone, metadata::Degradation::kUnstable}) {
     ASSERT_EQ(ask(cluster, node, "PUT logs x"), "OK");

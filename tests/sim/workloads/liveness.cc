@@ -40,7 +40,9 @@ class LivenessWorkload : public Workload {
     const std::string create =
         fmt::format("REGISTER {} partitions={} segment_entries=100000", kLiveTopic, acknowledged_.size());
     if (ask(cluster_, cluster_.up().front(), create) != "OK") return "L1: the topic is not created";
-    cluster_.network().set_late(0, 0s);  // TCP tells both sides of a break within limits::kPeerSilenceLimit
+    // No message arrives late or again: TCP tells both sides of a break within limits::kPeerSilenceLimit.
+    cluster_.network().set_late(0, 0s);
+    cluster_.network().set_replays(0, 0s, [](const io::Message&) { return false; });
     start_clients();
     cluster_.world().run_for(cluster_.world().random().between(2s, 3s));
     LastingFaults faults(cluster_, [this](NodeId node) {
@@ -124,8 +126,9 @@ class LivenessWorkload : public Workload {
       co_await call(client, kafka_request<kafka::ProduceResponse>(0, 9, request, [&](const auto& response) {
                       const auto& result = response.topics.at(0).partitions.at(0);
                       if (result.error != KafkaError::kNone) return result.error;
-                      if (result.base_offset != sequence)
+                      if (result.base_offset != sequence) {
                         found("I10: a record of " + client.name + " is lost or stored twice");
+                      }
                       acknowledged.push_back(client.served_at = now());
                       return result.error;
                     }));
