@@ -32,6 +32,15 @@ bool is_stuck(const metadata::View& view, const metadata::SegmentInfo& segment) 
   return false;
 }
 
+/// The recoverer may not reach the other replicas, and would need many seconds to give up.
+bool has_better_recoverer(const metadata::View& view, const metadata::SegmentInfo& segment) {
+  if (segment.state != metadata::SegmentState::kSealing) return false;
+  const metadata::NodeInfo* const recoverer = view.find_node(segment.recoverer);
+  if (recoverer == nullptr || recoverer->degradation != metadata::Degradation::kCutOff) return false;
+  const std::optional<NodeId> other = metadata::choose_recoverer(view, segment);
+  return other && view.find_node(*other)->serves();
+}
+
 }  // namespace
 
 std::vector<metadata::Command> plan_seals(const metadata::View& view, std::size_t max_commands,
@@ -39,9 +48,10 @@ std::vector<metadata::Command> plan_seals(const metadata::View& view, std::size_
   std::vector<metadata::Command> commands;
   if (settled != nullptr && &settled->nodes() != &view.nodes()) settled = nullptr;
   metadata::each_changed_partition(settled, view, [&](const auto*, const metadata::PartitionInfo& partition) {
-    if (commands.size() >= max_commands || partition.last().replicas.size() < 2 || !is_stuck(view, partition.last())) {
-      return;
-    }
+    if (commands.size() >= max_commands || partition.last().replicas.size() < 2) return;
+    // Only when the nodes have changed: a recoverer that a better one has handed over to keeps its turn.
+    const bool is_replaced = settled == nullptr && has_better_recoverer(view, partition.last());
+    if (!is_replaced && !is_stuck(view, partition.last())) return;
     if (const auto recoverer = metadata::choose_recoverer(view, partition.last())) {
       commands.push_back(metadata::begin_seal(partition, *recoverer));
     }

@@ -16,7 +16,8 @@ std::vector<metadata::Command> plan_node_states(const metadata::View& view, cons
                                                 io::TimePoint now);
 
 /// Commands for segments whose leader, or whose recoverer, is down or has lost its disk: each names a recoverer that is
-/// up and has its disk. At most `max_commands` of them. A segment with one replica waits for its node.
+/// up and has its disk. A recoverer that is cut off is replaced by one that is not. At most `max_commands` of them. A
+/// segment with one replica waits for its node.
 /// `settled`: an earlier view that needed no command; what has not changed since then is skipped.
 std::vector<metadata::Command> plan_seals(const metadata::View& view, std::size_t max_commands,
                                           const metadata::View* settled = nullptr);

@@ -12,8 +12,6 @@ namespace {
 
 /// Max connections over the limit that are kept open to send them an error; any more are closed at once.
 constexpr std::size_t kMaxRefused = 256;
-/// Most starts end within this time of the first connection.
-constexpr auto kMaxHoldTime = std::chrono::milliseconds(300);
 
 }  // namespace
 
@@ -26,32 +24,8 @@ Listener::Listener(std::unique_ptr<TcpAcceptor> acceptor, std::vector<Shard> sha
   WALRUS_ASSERT(!shards_.empty());
 }
 
-void Listener::hold(io::Loop& loop) {
-  holding_on_ = &loop;
-  acceptor_->start([this](AcceptedSocket accepted) {
-    if (holding_on_ == nullptr) return deal(std::move(accepted));
-    if (held_.size() < kMaxRefused) held_.emplace_back(holding_on_->now() + kMaxHoldTime, std::move(accepted));
-    if (!held_timer_.armed()) close_held();
-  });
-}
-
-void Listener::close_held() {
-  const io::TimePoint now = holding_on_->now();
-  while (!held_.empty() && held_.front().until <= now) held_.pop_front();
-  if (!held_.empty()) held_timer_ = holding_on_->after(held_.front().until - now, [this] { close_held(); });
-}
-
 void Listener::start() {
-  if (std::exchange(holding_on_, nullptr) == nullptr) {
-    return acceptor_->start([this](AcceptedSocket accepted) { deal(std::move(accepted)); });
-  }
-  held_timer_.cancel();
-  for (Held& held : std::exchange(held_, {})) deal(std::move(held.socket));
-}
-
-void Listener::stop() {
-  acceptor_->stop();
-  held_.clear();
+  acceptor_->start([this](AcceptedSocket accepted) { deal(std::move(accepted)); });
 }
 
 void Listener::deal(AcceptedSocket accepted) {

@@ -4,13 +4,11 @@
 // Node loop thread only. The groups outlive the listener.
 #pragma once
 
-#include <list>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "base/limits.h"
-#include "io/loop.h"
 #include "net/client/session_group.h"
 #include "net/tcp_acceptor.h"
 
@@ -27,31 +25,19 @@ class Listener {
   Listener(std::unique_ptr<TcpAcceptor> acceptor, std::vector<Shard> shards, std::shared_ptr<ConnectionCount> count,
            std::size_t max_connections = limits::kMaxConnections);
 
-  /// For a node that cannot serve yet: until start(), each connection waits a moment and is then closed, so that its
-  /// client tries another node. `loop` outlives the listener.
-  void hold(io::Loop& loop);
   void start();
-  void stop();
+  void stop() { acceptor_->stop(); }
   void set_max_connections(std::size_t max) { max_connections_ = max; }
   std::uint16_t port() const { return acceptor_->port(); }
 
  private:
-  struct Held {
-    io::TimePoint until;
-    AcceptedSocket socket;
-  };
-
   void deal(AcceptedSocket accepted);
-  void close_held();
 
   std::unique_ptr<TcpAcceptor> acceptor_;
   std::vector<Shard> shards_;
   std::shared_ptr<ConnectionCount> count_;
   std::size_t max_connections_;
   std::size_t next_ = 0;
-  io::Loop* holding_on_ = nullptr;  // from hold() to start()
-  std::list<Held> held_;
-  io::Timer held_timer_;
 };
 
 }  // namespace walrus::net

@@ -137,8 +137,9 @@ class PlanSeals : public testing::Test {
     command.mutable_create_topic()->set_replicas(replicas);
     apply(command);
   }
-  void set_state(std::uint64_t node, NodeState state) {
+  void set_state(std::uint64_t node, NodeState state, metadata::Degradation degradation = {}) {
     metadata::Command command;
+    command.mutable_set_node_state()->set_trouble(static_cast<std::uint32_t>(degradation));
     command.mutable_set_node_state()->set_node_id(node);
     command.mutable_set_node_state()->set_disk_id(metadata::uuid_bytes(Uuid(node, node)));
     command.mutable_set_node_state()->set_state(static_cast<std::uint32_t>(state));
@@ -167,6 +168,18 @@ TEST_F(PlanSeals, GivesALostLeadersSegmentToAReplicaThatIsUp) {
   EXPECT_EQ(commands[0].begin_seal().recoverer(), 3u);
   apply(commands[0]);
   EXPECT_TRUE(plan().empty()) << "it is being worked on";
+}
+
+TEST_F(PlanSeals, ReplacesARecovererThatIsCutOffUnlessAllAre) {
+  create("logs", 3);
+  set_state(1, NodeState::kDown);
+  for (const std::size_t replaced : {1, 1, 0}) {
+    const auto commands = plan();
+    ASSERT_EQ(commands.size(), replaced);
+    if (commands.empty()) break;
+    apply(commands[0]);
+    set_state(commands[0].begin_seal().recoverer(), NodeState::kUp, metadata::Degradation::kCutOff);
+  }
 }
 
 TEST_F(PlanSeals, ReplacesARecovererThatIsLost) {
