@@ -90,6 +90,7 @@ void Failover::report(Problems& problems) const {
 void Failover::follow(const metadata::View* before, const metadata::View& now) {
   restart_wait_.observe(now);
   if (before == nullptr || &before->deleted_partitions() != &now.deleted_partitions()) drop_deleted_partitions(now);
+  if (before != nullptr && &before->nodes() != &now.nodes()) restart_attempts(*before, now);
   metadata::each_changed_partition(
       before, now, [&](const metadata::PartitionInfo* earlier, const metadata::PartitionInfo& partition) {
         if (owns_(partition.name)) follow_partition(earlier, partition);
@@ -101,6 +102,18 @@ void Failover::drop_deleted_partitions(const metadata::View& now) {
   std::erase_if(hand_overs_, deleted);
   std::erase_if(turns_, deleted);
   std::erase_if(sealing_since_, deleted);
+}
+
+/// An attempt may be waiting for the records of a node that is now down.
+void Failover::restart_attempts(const metadata::View& before, const metadata::View& now) {
+  const auto went_down = [&](NodeId node) { return before.is_up(node) && !now.is_up(node); };
+  for (auto& [id, turn] : turns_) {
+    const metadata::PartitionPtr partition = now.find_partition(id);
+    if (!partition || !turn.flow.in_flight() || turn.seal_epoch != partition->last().seal_epoch) continue;
+    if (std::ranges::none_of(partition->last().replicas, went_down)) continue;
+    turn.flow.cancel();
+    turn.flow.start(take_over(id));
+  }
 }
 
 void Failover::follow_partition(const metadata::PartitionInfo* before, const metadata::PartitionInfo& partition) {
@@ -162,6 +175,8 @@ replication::RecoveryOptions Failover::recovery_options(const metadata::Partitio
   std::ranges::copy_if(last.replicas, std::back_inserter(awaited), [&](NodeId replica) {
     return replica != last.leader && metadata::can_work_on(*view, last, replica) && view->find_node(replica)->serves();
   });
+  std::vector<NodeId> down;
+  std::ranges::copy_if(last.replicas, std::back_inserter(down), [&](NodeId replica) { return !view->is_up(replica); });
   return {.key = {partition.id, last.id},
           .base = last.base,
           .seal_epoch = last.seal_epoch,
@@ -171,7 +186,8 @@ replication::RecoveryOptions Failover::recovery_options(const metadata::Partitio
           .lose_data = last.lose_data,
           .version = view->version(),
           .awaited = std::move(awaited),
-          .spare = metadata::choose_spare(*view, last)};
+          .spare = metadata::choose_spare(*view, last),
+          .down = std::move(down)};
 }
 
 /// The command is a compare-and-set: it may be proposed again when its outcome is unknown.

@@ -57,6 +57,7 @@ class Failover {
 
   void follow(const metadata::View* before, const metadata::View& now);
   void drop_deleted_partitions(const metadata::View& now);
+  void restart_attempts(const metadata::View& before, const metadata::View& now);
   void follow_partition(const metadata::PartitionInfo* before, const metadata::PartitionInfo& partition);
   void cut_sealed_replicas(const metadata::PartitionInfo* before, const metadata::PartitionInfo& partition);
   void cut_at_end(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment);

@@ -143,6 +143,7 @@ io::Flow<> SegmentRecovery::fence(NodeId node) {
   const bool own = node == options_.self;
   RetryDelay delay(kFirstFenceDelay, kMaxFenceDelay);
   bool given_up = false;  // the replica could not be opened, and data may be lost
+  if (!own && std::ranges::count(options_.down, node) > 0) co_await io::delay(loop_, kOtherResponsesTimeout);
   for (;;) {
     auto response =
         co_await io::completion<Result<FenceResponse>>([&](auto done) { send_fence(node, std::move(done)); });

@@ -41,6 +41,8 @@ struct RecoveryOptions {
   std::vector<NodeId> awaited;  ///< healthy followers: their responses are awaited briefly, even if not needed
   /// A node without a replica, which takes a copy if there are too few holders. It has no part in deciding the end.
   std::optional<NodeId> spare = {};
+  /// Replicas that are asked a moment after the others: their links may carry a response, but not their records.
+  std::vector<NodeId> down = {};
 };
 
 struct RecoveredEnd {

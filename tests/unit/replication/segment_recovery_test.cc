@@ -60,7 +60,8 @@ class SegmentRecoveryTest : public testing::Test {
                         .replicas = std::move(replicas),
                         .self = node(at).id,
                         .gone = std::move(gone),
-                        .lose_data = lose_data},
+                        .lose_data = lose_data,
+                        .down = down_},
         [this](Result<RecoveredEnd> result) { results_.push_back(std::move(result)); });
     recovery->start();
     return recovery;
@@ -83,9 +84,26 @@ class SegmentRecoveryTest : public testing::Test {
 
   io::SimWorld world_{20261121};
   testing_fakes::FakeNetwork network_;
+  std::vector<NodeId> down_;
   std::vector<Result<RecoveredEnd>> results_;
   std::vector<std::unique_ptr<Node>> nodes_;
 };
+
+TEST_F(SegmentRecoveryTest, AReplicaThatIsDownIsAskedOnlyIfTheOthersDoNotSuffice) {
+  hold(1, 5);
+  hold(2, 3);
+  hold(3, 3);
+  down_ = {NodeId(1)};
+  const auto first = recover(2, Epoch(7));
+  go_on(1);
+  ASSERT_EQ(results_.size(), 1U);
+  EXPECT_EQ(results_[0]->end, Offset(3));
+
+  const auto second = recover(2, Epoch(8), {NodeId(1), NodeId(2), NodeId(3)}, {NodeId(3)});
+  go_on(5);
+  ASSERT_EQ(results_.size(), 2U);
+  EXPECT_EQ(results_[1]->end, Offset(5));
+}
 
 TEST_F(SegmentRecoveryTest, TheEndIsTheLargestDurableEndOfTheAnswers) {
   network_.cut(NodeId(1));
