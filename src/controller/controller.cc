@@ -141,7 +141,7 @@ void Controller::tick() {
   }
   liveness_.heard(self_, now, degradation, {}, links);
   send_heartbeats(*view, leader, degradation, links);
-  if (elected) handover_ = RaftHandover();
+  if (leader && !leads) handover_ = RaftHandover();  // no leader is known while a handover is tried
   if (leads) plan();
   if (!leads) expiry_.cancel();
   const bool may_evict = excess_bytes_ && proposals_in_flight_ == 0 && metadata::bucket_is_usable(*view);
@@ -166,7 +166,8 @@ void Controller::send_heartbeats(const metadata::View& view, std::optional<NodeI
   for (const NodeId node : links.crashing) heartbeat.add_crashing(node.value());
   heartbeat.set_reached(static_cast<std::uint32_t>(links.reached));
   for (const auto& [id, node] : view.nodes()) {
-    if (to_all && view.is_up(id) && liveness_.lost(id, loop_.now())) heartbeat.add_unheard(id.value());
+    const bool is_unheard = liveness_.lost(id, loop_.now()) || is_unreachable(id);
+    if (to_all && view.is_up(id) && is_unheard) heartbeat.add_unheard(id.value());
   }
   for (const auto& [id, node] : view.nodes()) {
     const bool listens = id == leader || (to_all && node.state != metadata::NodeState::kRemoved);
@@ -183,19 +184,29 @@ void Controller::follow_own_degradation(const metadata::View& view) {
     code_probe<"a node is unstable">(self->degradation == metadata::Degradation::kUnstable);
     log::warn("other nodes lead the topics of this one, where they can: {}", metadata::reason_of(self->degradation));
   }
-  if (self->serves() || !leading_ || !step_down_ || loop_.now() < next_step_down_) return;
-  next_step_down_ = loop_.now() + limits::kDegradedPause;
+  if (self->serves() || !leading_) return;
   for (const auto& [id, node] : view.nodes()) {
-    if (node.voter && node.serves()) return step_down_(id);
+    if (!node.voter || !node.serves() || is_unreachable(id)) continue;
+    ask_to_lead(id);
+    return;
   }
+}
+
+/// A handover stops proposals for a moment, so one that has failed is not repeated soon. Another node is asked sooner:
+/// the link to the first may have been broken already.
+bool Controller::ask_to_lead(NodeId node) {
+  const io::Duration pause = node == asked_to_lead_ ? limits::kDegradedPause : limits::kSuspectAfter;
+  if (!step_down_ || (asked_to_lead_ != NodeId() && loop_.now() - asked_at_ < pause)) return false;
+  asked_to_lead_ = node;
+  asked_at_ = loop_.now();
+  step_down_(node);
+  return true;
 }
 
 void Controller::hand_raft_over(const metadata::View& view) {
   const std::optional<NodeId> next = handover_.next_leader(view, liveness_, self_, loop_.now());
-  if (!next || !step_down_ || loop_.now() < next_step_down_) return;
-  next_step_down_ = loop_.now() + limits::kDegradedPause;
+  if (!next || !ask_to_lead(*next)) return;
   log::info("raft: node {} reaches more nodes than this one, and is asked to lead", *next);
-  step_down_(*next);
 }
 
 void Controller::plan() {

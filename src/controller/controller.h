@@ -81,6 +81,7 @@ class Controller {
   bool is_unreachable(NodeId node) const;
   void send_heartbeats(const metadata::View& view, std::optional<NodeId> leader, metadata::Degradation degradation,
                        const LinkReport& links);
+  bool ask_to_lead(NodeId node);
   void hand_raft_over(const metadata::View& view);
   void plan();
   void begin_failovers(const metadata::ViewPtr& view);
@@ -117,7 +118,8 @@ class Controller {
   TimeKeeper time_;
   HealthCheck health_check_;
   std::function<void(NodeId)> step_down_;
-  io::TimePoint next_step_down_{};
+  NodeId asked_to_lead_;
+  io::TimePoint asked_at_{};
   io::TimePoint led_at_{};    // when a Raft leader was last known
   io::TimePoint heard_at_{};  // the last heartbeat of any other node
   metadata::Degradation logged_degradation_{};

@@ -40,6 +40,11 @@ void Link::on_large_lost(io::TimePoint sent_at, io::TimePoint now) {
   large_lost_at_ = now;
 }
 
+void Link::on_probe_of_peer(bool is_large, io::TimePoint now) {
+  called_at_ = now;
+  if (is_large) probed_at_ = now;
+}
+
 void Link::on_corrupt_frame(io::TimePoint now) {
   ++corrupt_frames_;
   corrupt_at_ = now;

@@ -29,18 +29,18 @@ class Link {
     bool peer_has_leader = false;
   };
 
-  explicit Link(io::TimePoint now) : since_(now), answered_at_(now), large_answered_at_(now) {}
+  explicit Link(io::TimePoint now) : since_(now), answered_at_(now), large_answered_at_(now), called_at_(now) {}
 
   void on_small_answer(const Answer& answer, io::TimePoint sent_at, io::TimePoint now);
   void on_large_answer(io::TimePoint now);
   /// The probe was sent, and its connection has ended without an answer.
   void on_large_lost(io::TimePoint sent_at, io::TimePoint now);
-  void on_large_probe_of_peer(io::TimePoint now) { probed_at_ = now; }
+  void on_probe_of_peer(bool is_large, io::TimePoint now);
   void on_corrupt_frame(io::TimePoint now);
   /// The peer has announced a clean stop, which is no failure.
   void expect_stop() { expects_stop_ = true; }
   /// This process has stood still, so the silence until now says nothing.
-  void excuse_silence(io::TimePoint now) { answered_at_ = large_answered_at_ = now; }
+  void excuse_silence(io::TimePoint now) { answered_at_ = large_answered_at_ = called_at_ = now; }
   /// To be called before each probe.
   void judge(io::TimePoint now, bool is_connected);
   void set_diagnosis(io::LinkDiagnosis diagnosis) { diagnosis_ = std::move(diagnosis); }
@@ -52,6 +52,8 @@ class Link {
   /// back.
   bool is_unstable(io::TimePoint now) const { return link_.holds(now) || (is_broken_ && link_.is_repeat(since_)); }
   bool peer_keeps_crashing(io::TimePoint now) const { return process_.holds(now); }
+  /// The peer's probes have stopped coming, so its other calls have, too. Older versions send none.
+  bool peer_is_mute(io::TimePoint now) const { return answer_.process != 0 && now - called_at_ >= kBrokenAfter; }
   /// It is stable, and the peer's probes arrive, too.
   bool works_both_ways(io::TimePoint now) const;
   LinkState state(io::TimePoint now) const;
@@ -74,6 +76,7 @@ class Link {
   io::TimePoint since_;
   io::TimePoint answered_at_;
   io::TimePoint large_answered_at_;
+  io::TimePoint called_at_;                 // by any probe of the peer
   std::optional<io::TimePoint> probed_at_;  // by the peer's last large probe
   unsigned large_lost_ = 0;                 // connections in a row
   io::TimePoint large_lost_at_{};

@@ -116,7 +116,7 @@ void LinkWatch::on_reply(NodeId peer, bool is_large, io::TimePoint sent_at, cons
 
 io::Message LinkWatch::answer(NodeId from, const io::Message& probe) {
   const auto found = links_.find(from);
-  if (found != links_.end() && !probe.body.empty()) found->second.on_large_probe_of_peer(parts_.loop.now());
+  if (found != links_.end()) found->second.on_probe_of_peer(!probe.body.empty(), parts_.loop.now());
   peer::RoundTripReply reply;
   reply.set_process(process_);
   reply.set_has_leader(has_leader());
@@ -137,7 +137,9 @@ void LinkWatch::note_corrupt_frame(NodeId from) {
 bool LinkWatch::has_leader() const {
   const std::optional<NodeId> leader = parts_.find_leader();
   const auto link = leader ? links_.find(*leader) : links_.end();
-  return leader && (link == links_.end() || !link->second.is_broken());
+  if (link == links_.end()) return leader.has_value();
+  // Raft does not let a node without a vote forget a leader that it no longer hears.
+  return !link->second.is_broken() && !link->second.peer_is_mute(parts_.loop.now());
 }
 
 void LinkWatch::update_contact() {
