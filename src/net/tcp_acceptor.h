@@ -50,9 +50,12 @@ class TcpAcceptor {
   /// kIo names the address and the system's reason: in use, not ours, not permitted, not known.
   static Result<std::unique_ptr<TcpAcceptor>> open(boost::asio::io_context& context, const std::string& host,
                                                    std::uint16_t port);
-  /// As open(), but connections are refused until start(), which ends the process if the port is taken by then.
+  /// As open(), but connections are refused until listen() or start(), which ends the process if the port is taken by
+  /// then.
   static Result<std::unique_ptr<TcpAcceptor>> bind(boost::asio::io_context& context, const std::string& host,
                                                    std::uint16_t port);
+
+  Status listen();
 
   /// The port that is bound; tells which one the system chose for port 0.
   std::uint16_t port() const { return port_; }
@@ -62,7 +65,6 @@ class TcpAcceptor {
 
  private:
   explicit TcpAcceptor(boost::asio::io_context& context);
-  Status listen();
   void await();
   /// Accepts what is in the kernel's queue; false when it has to pause.
   bool accept_some();

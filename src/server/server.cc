@@ -45,7 +45,6 @@ void Server::run(std::function<Result<Config>()> read_again) {
   node_->start();
   peer_acceptor_->start();
   listener_->start();
-  for (const auto& port : kafka_ports_) port->hold(loop_);
   if (admin_listener_) admin_listener_->start();
   security_->certificates().watch(loop_);
   check_join_addresses();
@@ -160,7 +159,10 @@ bool prepare_for_kafka(const metadata::View& view, const ThreadContext& context)
 }  // namespace
 
 void Server::serve_kafka_when_ready() {
-  if (serves_kafka_ || !prepare_for_kafka(*node_->view(), *thread_context_)) return;
+  if (serves_kafka_ || node_->view()->version() == 0) return;
+  // Whoever has seen that the node is ready may connect at once: what is left to prepare usually takes milliseconds.
+  for (const auto& port : kafka_ports_) port->listen();
+  if (!prepare_for_kafka(*node_->view(), *thread_context_)) return;
   serves_kafka_ = true;
   for (const auto& port : kafka_ports_) port->start();
   for (const KafkaListener& listener : kafka_listeners_) {

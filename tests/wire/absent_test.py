@@ -9,11 +9,11 @@ from nodes import until
 
 
 class Absent(NodeCase):
-    def test_a_node_that_waits_for_its_cluster_closes_kafka_connections(self):
+    def test_a_node_that_waits_for_its_cluster_refuses_kafka_connections(self):
         first = self.node(1)
         second = self.launch(self.node(2), first=first)
         until(second.metrics, "it runs")
-        self.assertIsNone(self.kafka(second).call(MetadataRequest[1]([])))
+        self.assertRaises(ConnectionRefusedError, self.kafka, second)
         self.launch(first)
         self.await_log(second, "Kafka clients can connect")
         self.assertTrue(self.kafka(second).call(MetadataRequest[1]([])).brokers)

@@ -25,6 +25,8 @@ class Listener {
   Listener(std::unique_ptr<TcpAcceptor> acceptor, std::vector<Shard> shards, std::shared_ptr<ConnectionCount> count,
            std::size_t max_connections = limits::kMaxConnections);
 
+  /// Connections wait for start() from now on, and are no longer refused. A port that is taken is left to start().
+  void listen() { (void)acceptor_->listen(); }
   void start();
   void stop() { acceptor_->stop(); }
   void set_max_connections(std::size_t max) { max_connections_ = max; }
