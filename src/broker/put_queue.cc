@@ -141,6 +141,10 @@ void PutQueue::send_ready(const metadata::PartitionInfo& partition) {
                                                     partition.last().replicas.size())});
       continue;
     }
+    if (ready_.front()->sent && is_better_redirected(*ready_.front(), partition)) {
+      give_up(*ready_.take_first(), {ErrorCode::kDetached, "this node has bad links, and another leads the topic"});
+      continue;
+    }
     if (throttle_.blocks()) return;
     if (compresses(partition) && ready_.front()->number >= compressed_below_) compress_ahead(*partition.topic);
     if (const CompressionJob* const job = ready_.front()->compression.get()) {
@@ -154,6 +158,14 @@ void PutQueue::send_ready(const metadata::PartitionInfo& partition) {
     if (!knows_producer(*ready_.front())) return refresh_producers();
     send(partition, ready_.take_first());
   }
+}
+
+/// Each attempt over a broken link would take seconds, and a Kafka client can go to the leader itself.
+bool PutQueue::is_better_redirected(const PutBatch& refused, const metadata::PartitionInfo& partition) const {
+  if (refused.source != FrontEnd::kKafka || context_.leader.local(partition)) return false;
+  const metadata::ViewPtr view = context_.metadata.view();
+  const metadata::NodeInfo* const self = view->find_node(context_.leader.self());
+  return self != nullptr && metadata::has_bad_links(*self);
 }
 
 void PutQueue::follow_options(const metadata::PartitionInfo& partition) {

@@ -62,6 +62,7 @@ class PutQueue : public PartitionQueue, public std::enable_shared_from_this<PutQ
   void watch_delayed();
   void send_refused_again();
   void drop_expired();
+  bool is_better_redirected(const PutBatch& refused, const metadata::PartitionInfo& partition) const;
   void follow_options(const metadata::PartitionInfo& partition);
   void drop_abandoned();
   bool waits_for_this_node();

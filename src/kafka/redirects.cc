@@ -1,6 +1,9 @@
 #include "kafka/redirects.h"
 
+#include <vector>
+
 #include "kafka/brokers.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 
 namespace walrus::kafka {
 
@@ -8,6 +11,16 @@ bool has_better_leader(const Context& context, const Caller& caller, const metad
                        const metadata::PartitionInfo& partition) {
   const metadata::NodeInfo* const leader = view.find_node(partition.last().leader);
   return leader != nullptr && leader->serves() && find_live_broker(context, caller, view, leader->id);
+}
+
+NodeId coordinator_elsewhere(const Context& context, const metadata::View& view, std::string_view name) {
+  std::vector<NodeId> others;
+  for (const auto& [id, node] : view.nodes()) {
+    if (id != context.self && view.is_up(id)) others.push_back(id);
+  }
+  // In a large cluster the successor may be detached as well, and name this node. Any attached node ends that circle.
+  if (others.size() > 2 && context.loop.random() % 2 == 0) return others[context.loop.random() % others.size()];
+  return metadata::next_coordinator(view, name, context.self);  // the choice of the other nodes
 }
 
 void send_away_if_detached(const Context& context, const Caller& caller) {

@@ -1,21 +1,25 @@
 // Sends Kafka clients away from a node whose links are bad. Other nodes forward requests instead. Loop thread only.
 #pragma once
 
+#include <string_view>
+
 #include "kafka/api.h"
+#include "metadata/contact.h"
 #include "metadata/state/view.h"
 
 namespace walrus::kafka {
 
-/// The cluster has found that this node is cut off from another, or keeps failing.
 inline bool has_bad_links(const Context& context, const metadata::View& view) {
   const metadata::NodeInfo* const self = view.find_node(context.self);
-  return self != nullptr &&
-         (self->degradation == metadata::Degradation::kCutOff || self->degradation == metadata::Degradation::kUnstable);
+  return self != nullptr && metadata::has_bad_links(*self);
 }
 
 /// The client can reach the partition's leader, and that node is not degraded.
 bool has_better_leader(const Context& context, const Caller& caller, const metadata::View& view,
                        const metadata::PartitionInfo& partition);
+
+/// The node that a detached coordinator names for a group or transactional id.
+NodeId coordinator_elsewhere(const Context& context, const metadata::View& view, std::string_view name);
 
 /// For a request that asks for the way: on a detached node its connection may end after the response (sent_away.h).
 void send_away_if_detached(const Context& context, const Caller& caller);

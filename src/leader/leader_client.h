@@ -34,6 +34,7 @@ class LeaderClient {
   LeaderClient(LeaderTable& leaders, io::Transport& transport, metadata::MetadataClient& metadata, NodeId self)
       : leaders_(leaders), transport_(transport), metadata_(metadata), self_(self) {}
 
+  NodeId self() const { return self_; }
   bool local(const metadata::PartitionInfo& partition) const { return partition.last().leader == self_; }
 
   /// Nothing unless this node leads the partition and serves readers with this `isolation`. No quorum confirms the

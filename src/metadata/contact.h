@@ -30,7 +30,7 @@ struct Contact {
   State state = State::kAttached;
   /// In doubt or detached: this node, and the nodes that it reaches, unless one of them knows of a leader.
   std::vector<NodeId> side = {};
-  /// Attached, but marked as cut off: the nodes that it does not reach.
+  /// Attached, but with bad links: the nodes that it does not reach.
   std::vector<NodeId> unreachable = {};
   io::TimePoint detached_at = {};
   Outage last_outage = {};
@@ -46,6 +46,13 @@ struct Contact {
   /// False if clients of the partition must go to another node.
   bool serves(const PartitionInfo& partition) const { return !is_detached() || side_has_quorum(partition); }
 };
+
+/// The cluster has found that a running node is cut off from another one, or keeps failing. It takes one that has just
+/// reached the Raft leader again for down.
+inline bool has_bad_links(const NodeInfo& node) {
+  return node.state == NodeState::kDown || node.degradation == Degradation::kCutOff ||
+         node.degradation == Degradation::kUnstable;
+}
 
 /// The refusal of a detached node.
 inline Error detached_error() { return {ErrorCode::kDetached, "this node is cut off from the Raft leader"}; }

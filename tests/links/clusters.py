@@ -48,7 +48,8 @@ class Cluster:
         with contextlib.suppress(OSError, EOFError):
             connection = Connection(self.schemas, KAFKA_PORT, 30, address_of(1))
             with connection.socket:
-                return connection.ask(api, version, request)
+                response = connection.ask(api, version, request)
+                return response if isinstance(response, dict) else None
         return None
 
     def start_all(self) -> None:

@@ -29,6 +29,7 @@ PROGRAMS = {
     "franz-go": ("go", "go build -o bin/ ./steady", "bin/steady"),
 }
 TIMEOUT = 120  # seconds for each step on a healthy cluster
+WARM_UP = 5  # seconds; franz-go asks for no metadata so soon after its start
 
 
 class Clients:
@@ -81,6 +82,7 @@ def run_case(name: str, chosen: argparse.Namespace, folder: pathlib.Path, stack:
     clients = [Clients(client, cluster, stack) for client in chosen.folders]
     if not (all_work(clients) and all_work(clients)):
         return ["the clients do not work before the fault", *(fault for each in clients for fault in each.ledger.faults[:3])]
+    time.sleep(WARM_UP)
     leader = cluster.quorum()["LeaderId"]
     nodes = {"leader": leader, **dict(zip("abcd", network.others(leader)))}
     scene = SimpleNamespace(network=network, cluster=cluster, end=time.monotonic() + chosen.seconds, **nodes)

@@ -60,7 +60,7 @@ FindCoordinatorResponse::Coordinator find_coordinator(const Context& context, co
   const metadata::ViewPtr view = context.metadata.view();
   NodeId coordinator = type == 1 ? transaction_coordinator(*view, name) : metadata::coordinator_of(*view, name);
   if (coordinator == context.self && context.metadata.contact().is_detached()) {
-    coordinator = metadata::next_coordinator(*view, name, context.self);  // the choice of the other nodes
+    coordinator = coordinator_elsewhere(context, *view, name);
   }
   const auto broker = find_broker(context, caller, *view, coordinator);
   if (!broker) {

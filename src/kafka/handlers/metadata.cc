@@ -39,6 +39,12 @@ class Description {
       auto broker = node == context.self ? std::nullopt : find_live_broker(context, caller, *view_, node);
       if (broker) brokers_.push_back(*std::move(broker));
     }
+    if (!contact().is_detached()) return;
+    std::vector<std::int32_t> others;
+    for (const MetadataResponse::Node& broker : brokers_) {
+      if (!contact().is_on_side(NodeId(static_cast<std::uint64_t>(broker.id)))) others.push_back(broker.id);
+    }
+    if (!others.empty()) elsewhere_ = others[context.loop.random() % others.size()];
   }
 
   const metadata::View& view() const { return *view_; }
@@ -47,12 +53,7 @@ class Description {
   MetadataResponse without_topics() const {
     MetadataResponse response{
         .nodes = brokers_, .cluster_id = view_->cluster_id().hex(), .controller = broker_id(context_.self)};
-    if (contact().is_detached()) {
-      const auto elsewhere = std::ranges::find_if(brokers_, [this](const MetadataResponse::Node& broker) {
-        return !contact().is_on_side(NodeId(static_cast<std::uint64_t>(broker.id)));
-      });
-      if (elsewhere != brokers_.end()) response.controller = elsewhere->id;
-    }
+    if (elsewhere_) response.controller = *elsewhere_;
     for (const NodeId node : std::views::keys(view_->nodes())) {
       if (node == context_.self || view_->is_up(node) || !context_.departed_nodes->contains(node)) continue;
       if (auto broker = find_broker(context_, caller_, *view_, node)) response.nodes.push_back(*std::move(broker));
@@ -85,8 +86,8 @@ class Description {
     const bool reachable = std::ranges::count(brokers_, state.leader, &MetadataResponse::Node::id) > 0;
     if (state.leader >= 0 && !reachable) state.leader = broker_id(context_.self);
     if (!contact().serves(*info) && (!reachable || contact().is_on_side(info->last().leader))) {
-      state.leader = -1;
-      state.error = KafkaError::kLeaderNotAvailable;
+      state.leader = elsewhere_.value_or(-1);  // it forwards, or names the leader
+      if (!elsewhere_) state.error = KafkaError::kLeaderNotAvailable;
     }
     const std::size_t without_node = shown_replicas(context_.options, *view_, *topic) - state.replicas.size();
     for (const std::int32_t id : placeholder_ids(without_node)) {
@@ -102,6 +103,7 @@ class Description {
   const Context& context_;
   const Caller& caller_;
   const metadata::ViewPtr view_;
+  std::optional<std::int32_t> elsewhere_;  // the broker that a detached node sends this client to
   std::vector<MetadataResponse::Node> brokers_;
 };
 
