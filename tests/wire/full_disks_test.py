@@ -43,11 +43,14 @@ class FullDisks(NodeCase):
             client.ask(f"REGISTER {topic} segment_entries={segment_entries}")
         client.ask("APPEND kept 1")
         client.ask("COMMIT kept readers 0")
+        self.write_until_refused(client, value)
+        return nodes, client
+
+    def write_until_refused(self, client, value):
         refusals = 0
         while refusals < 200:
             reply = client.once("PUT filler ", value)
             refusals = refusals + 1 if b"disk full" in reply else 0
-        return nodes, client
 
     def segments(self, node):
         return len(json.loads(self.cli(node, "topic", "describe", "filler", "--json"))["segments"])
@@ -55,12 +58,13 @@ class FullDisks(NodeCase):
     def only_writers_are_refused(self, nodes, client, value):
         until(lambda: 2 * [each["trouble"] for each in nodes[0].metrics()["nodes"]].count("disk full") > len(nodes), "most are full")
         self.assertIn(b"disk full", client.once("REGISTER more"))
-        # A node that writes its log out to the segment files wins a little space, and takes a few more records.
+        # A node wins space when it writes its log out, and megabytes when the log shrinks after 10 s without a write.
         for _ in range(20):
             before = self.segments(nodes[0])
             reply = next((reply for _ in range(500) if b"disk full" not in (reply := client.once("PUT filler ", value))), None)
             if reply != b"OK":
                 break
+            self.write_until_refused(client, value)
         self.assertIsNone(reply, "500 writes in a row are refused")
         self.assertLessEqual(self.segments(nodes[0]), before + 1, "only a large open segment is sealed")
         status = self.try_cli(nodes[0], "status")
