@@ -201,14 +201,12 @@ void MetadataCore::publish() {
   if (view == feed_.view() || view->cluster_id().is_nil()) return;
   if (auto status = check_cluster_id(view->cluster_id()); !status) return refused(status.error());
   if (&view->nodes() != &feed_.view()->nodes() || view->level() != feed_.view()->level()) upkeep_due_ = true;
-  for (const auto& remote : feeds_) {
-    remote->loop.post([remote, view] { remote->feed.accept(view); });
-  }
+  feeds_.accept(view);
   feed_.accept(view);
 }
 
 void MetadataCore::set_contact(const Contact& contact) {
-  for (const auto& remote : feeds_) remote->loop.post([remote, contact] { remote->feed.set_contact(contact); });
+  feeds_.set_contact(contact);
   feed_.set_contact(contact);
   if (!contact.is_detached()) return;
   proposals_.end_all(ErrorCode::kUnavailable);  // from the time when this node led
@@ -217,14 +215,6 @@ void MetadataCore::set_contact(const Contact& contact) {
 
 void MetadataCore::deliver() {
   for (Proposals::Resolved& resolved : proposals_.take_resolved()) resolved.done(std::move(resolved.result));
-}
-
-void MetadataCore::attach(std::shared_ptr<RemoteFeed> feed) {
-  feeds_.push_back(feed);
-  feed->loop.post([feed, view = feed_.view(), contact = feed_.contact()] {
-    feed->feed.set_contact(contact);
-    feed->feed.accept(view);
-  });
 }
 
 Status MetadataCore::check_cluster_id(const Uuid& found) {

@@ -19,6 +19,7 @@
 #include "metadata/service/metadata_service.h"
 #include "metadata/service/proposals.h"
 #include "metadata/service/proposer.h"
+#include "metadata/service/remote_feeds.h"
 #include "metadata/service/service_link.h"
 #include "metadata/state/cluster_state.h"
 #include "raft/consensus.h"
@@ -73,8 +74,8 @@ class MetadataCore final : public MetadataService, public raft::StateMachine, pu
   // ProposalTarget.
   void propose(const Command& command, ProposeDone done) override { proposer_->propose(command, std::move(done)); }
   void barrier(io::Done done) override { proposer_->barrier(std::move(done)); }
-  void attach(std::shared_ptr<RemoteFeed> feed) override;
-  void detach(const std::shared_ptr<RemoteFeed>& feed) override { std::erase(feeds_, feed); }
+  void attach(std::shared_ptr<RemoteFeed> feed) override { feeds_.add(feed, feed_); }
+  void detach(const std::shared_ptr<RemoteFeed>& feed) override { feeds_.remove(feed); }
 
  private:
   Status check_cluster_id(const Uuid& found);
@@ -134,7 +135,7 @@ class MetadataCore final : public MetadataService, public raft::StateMachine, pu
   ViewFeed feed_;
   std::unique_ptr<Proposer> proposer_;
   std::unique_ptr<MetadataClient> own_client_;
-  std::vector<std::shared_ptr<RemoteFeed>> feeds_;
+  RemoteFeeds feeds_;
   std::shared_ptr<ServiceLink> link_;
 
   raft::Members applied_members_;
