@@ -46,6 +46,7 @@ void add_segment(const metadata::View& view, const metadata::SegmentInfo& segmen
     ++load.replicas;
     const bool is_last = metadata::is_lost_without(view, segment, replica);
     if (is_last) ++load.last_replicas;
+    if (metadata::needs(view, segment, replica)) ++load.needed;
     if (has_no_target(replica, nodes.lasting, lasts)) {
       ++load.stranded;
     } else if (has_no_target(replica, nodes.staying, stays) || (is_last && !view.is_up(replica))) {
@@ -132,9 +133,14 @@ std::vector<std::string> drain_effects(const metadata::View& view, NodeId node, 
   if (some_are_down && view.is_up(node) && !may_stop(view, node)) {
     effects.push_back(fmt::format("Keep node {} running: without it, no majority of the voters is up.", node));
   }
-  const char* const condition =
-      some_are_down && load.leads > 0 ? ", if the other nodes that are up can hold a quorum without this one" : "";
-  effects.push_back(fmt::format("Partitions that get another leader{}: {}.", condition, load.leads));
+  if (!some_are_down || load.leads == 0) {
+    effects.push_back(fmt::format("Partitions that get another leader: {}.", load.leads));
+  } else if (view.is_up(node)) {
+    effects.push_back(
+        fmt::format("Partitions that it leads: {}. It may keep some of them until all nodes are up.", load.leads));
+  } else {
+    effects.push_back(fmt::format("Partitions that have not failed over, and wait for it: {}.", load.leads));
+  }
   add_rack_effect(view, node, effects);
   add_move_effects(load, effects);
   if (load.waiting > 0) {
@@ -164,6 +170,9 @@ std::vector<std::string> removal_effects(const metadata::View& view, NodeId node
     effects.emplace_back(
         "No majority of the remaining voters is up. So the removal is refused, and with --lose-data the cluster stops "
         "until they are back.");
+  } else if (load.needed > 0) {
+    effects.push_back(fmt::format(
+        "Segments that still need the node: {}. So the removal is refused, except with --lose-data.", load.needed));
   }
   const bool some_are_down = add_down_nodes(view, effects);
   add_rack_effect(view, node, effects);

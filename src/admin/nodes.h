@@ -22,6 +22,7 @@ struct NodeLoad {
   std::uint64_t bytes = 0;     ///< of its sealed segments, as stored
   std::uint64_t stranded = 0;  ///< replicas that have nowhere to go: all other nodes have one, and the topic wants more
   std::uint64_t waiting = 0;   ///< other replicas, which cannot move until a node that is down returns
+  std::uint64_t needed = 0;    ///< replicas for whose sake a removal is refused
   std::uint64_t last_replicas = 0;  ///< of segments whose records may be nowhere else
   std::optional<metadata::MoveEstimate::Moves> moves = {};
 

@@ -197,7 +197,8 @@ Result<std::string> claim_test_copy(io::Disk& disk, const Config& config) {
     if (!was_last_started_with(disk, config, file, directory)) continue;
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("--test-copy: {} seems to be {}, since the node was last started with it on this machine. "
-                            "Give a copy of it. If no other node uses it, delete {}/{}",
+                            "Give a copy of it: the test would take it over, and its owner could no longer start. Only "
+                            "if it is a copy already, as on a cloned machine, delete {}/{}",
                             directory, saved.empty() ? "the original's" : "in use by the test copy " + saved,
                             config.node_directory(), file));
   }

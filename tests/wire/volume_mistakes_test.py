@@ -42,7 +42,10 @@ class VolumeMistakes(NodeCase):
 
     def test_the_new_disk_joins_once_the_old_one_is_given_up(self):
         self.start_without_the_volume()
-        self.assertIn("on no other running node", self.cli(self.nodes[0], "node", "remove", "3", "--dry-run"))
+        preview = self.cli(self.nodes[0], "node", "remove", "3", "--dry-run")
+        self.assertIn("on no other running node", preview)
+        self.assertIn("the removal is refused, except with --lose-data", preview)
+        self.assertIn("have not failed over, and wait for it", self.cli(self.nodes[0], "node", "drain", "3", "--dry-run"))
         self.cli(self.nodes[0], "node", "remove", "3", "--lose-data")
         self.nodes[2].wait_until_ready()
 
