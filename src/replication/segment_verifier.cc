@@ -34,7 +34,8 @@ io::Flow<Status> SegmentVerifier::verify() {
 }
 
 io::Flow<Status> SegmentVerifier::check_next() {
-  // Looked up each time: the replica may have been moved into the quarantine meanwhile.
+  // The replica may have been deleted or moved into the quarantine meanwhile. Opening it would create an empty one.
+  if (bytes_ > 0 && store_.find(segment_.key) == nullptr) co_return fail(ErrorCode::kCorrupt, "it is gone");
   WALRUS_CO_ASSIGN(storage::Segment* const replica, store_.open_segment(segment_.key, segment_.base));
   // The records of a failed segment are only in the WAL, which cannot keep them for ever.
   if (const Status status = replica->status(); !status && !segment_.only_copy) {
