@@ -185,8 +185,11 @@ void Controller::follow_own_degradation(const metadata::View& view) {
     log::warn("other nodes lead the topics of this one, where they can: {}", metadata::reason_of(self->degradation));
   }
   if (self->serves() || !leading_) return;
+  const bool is_cut_off = self->degradation == metadata::Degradation::kCutOff;
+  const std::size_t least_reached = is_cut_off ? liveness_.reached_by(self_, loop_.now()) : 0;
   for (const auto& [id, node] : view.nodes()) {
     if (!node.voter || !node.serves() || is_unreachable(id)) continue;
+    if (liveness_.reached_by(id, loop_.now()) < least_reached) continue;
     ask_to_lead(id);
     return;
   }

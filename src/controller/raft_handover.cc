@@ -19,7 +19,9 @@ std::optional<NodeId> RaftHandover::next_leader(const metadata::View& view, cons
   if (most < std::exchange(reached_, most)) lost_at_ = now;
   std::optional<NodeId> best;
   for (const auto& [id, node] : view.nodes()) {
-    if (!node.voter || !node.serves() || liveness.reached_by(id, now) <= most) continue;
+    // Where several links are broken, the best voter may have one of them.
+    const bool may_lead = node.serves() || (view.is_up(id) && node.degradation == metadata::Degradation::kCutOff);
+    if (!node.voter || !may_lead || liveness.reached_by(id, now) <= most) continue;
     most = liveness.reached_by(id, now);
     best = id;
   }

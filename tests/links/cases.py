@@ -12,6 +12,7 @@ class Case:
     fault: Callable[[Any], object]  # gets the nodes, the network, the cluster and the `end`; may go on until then
     finding: str | None = None  # a pattern that `status` must show near the end, with the nodes in braces
     nodes: int = 3
+    more_seconds: int = 0  # beyond --limit
 
 
 def flap(scene: Any) -> None:
@@ -67,6 +68,9 @@ CASES = {
     "start_cut_off": Case(start_cut_off, "node {a} runs, but is cut off"),
     "names_lost": Case(lose_names),
     "five_bridge": Case(lambda s: s.network.cut([s.a, s.b], [s.c, s.d]), between("a", "c", "BOTH cannot connect"), nodes=5),
+    # The nodes need two steps to sort this out, so franz-go may need two refreshes of its metadata, which are 5 s apart.
+    "five_three_links": Case(lambda s: (s.network.cut([s.leader], [s.a, s.b]), s.network.cut([s.c], [s.d])),
+                             between("c", "d", "BOTH cannot connect"), nodes=5, more_seconds=5),
     "five_leader_loses_two": Case(lambda s: s.network.cut([s.leader], [s.a, s.b]), between("leader", "a", "BOTH cannot connect"), nodes=5),
 }
 # The full gate: a case, and how it differs from the defaults of run.py.

@@ -103,7 +103,8 @@ def run_case(name: str, chosen: argparse.Namespace, folder: pathlib.Path, stack:
         pauses = each.ledger.pauses(begin, end)
         print(f"  {each.name:10}", *(f"{kind} {pauses[kind]:4.1f} s " for kind in KINDS), flush=True)
         wrong += [f"{each.name}: {text}" for text in (*each.ledger.faults[:3], *each.ledger.unread(records))]
-        wrong += [f"{each.name}: {kind} pauses for {pause:.1f} s" for kind, pause in pauses.items() if pause > chosen.limit]
+        wrong += [f"{each.name}: {kind} pauses for {pause:.1f} s" for kind, pause in pauses.items()
+                  if pause > chosen.limit + case.more_seconds]
     return wrong
 
 

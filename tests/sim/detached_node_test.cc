@@ -65,6 +65,21 @@ TEST(DetachedNode, AMinorityGoesOnWithThePartitionsWhoseQuorumItHas) {
   }
 }
 
+TEST(DetachedNode, ReturnsWhenAVoterWithFewerBrokenLinksLeads) {
+  SimCluster cluster({.seed = 8, .nodes = 5});
+  ASSERT_TRUE(cluster.form());
+  cluster.world().run_for(3s);
+  ASSERT_EQ(cluster.raft_leader(), NodeId(1));
+  for (const auto& [one, other] : {std::pair(1, 2), std::pair(1, 3), std::pair(4, 5)}) {
+    cluster.network().cut(NodeId(one), NodeId(other));
+    cluster.network().cut(NodeId(other), NodeId(one));
+  }
+  cluster.world().run_for(5s);
+  for (int second = 0; second < 30; ++second, cluster.world().run_for(1s)) {
+    ASSERT_TRUE(cluster.newest_view()->is_up(NodeId(2)) && cluster.newest_view()->is_up(NodeId(3))) << second;
+  }
+}
+
 TEST(UnstableNode, LeadsNothingForAWhileAfterItsSecondCrash) {
   SimCluster cluster({.seed = 7});
   ASSERT_TRUE(cluster.form());
