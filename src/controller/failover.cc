@@ -79,11 +79,10 @@ void Failover::report(Problems& problems) const {
     const auto& replicas = partition->last().replicas;
     const auto reporter = std::ranges::find_if(replicas, [&](NodeId node) { return view->is_up(node); });
     if (reporter == replicas.end() || *reporter != self_) continue;
-    problems.add(
-        ProblemKind::kUnwritable, partition->name, "a failover does not find the end of the open segment",
-        "Start the nodes that are down; after a restart a failover waits for them for --restart-wait-s. If all "
-        "are up, their logs tell why; when replicas are damaged, "
-        "`walrus-cli topic recover --lose-data` goes on with what the others have.");
+    problems.add(ProblemKind::kUnwritable, partition->name, "a failover does not find the end of the open segment",
+                 "Start the nodes that are down, and mend broken links; after a restart a failover waits for them for "
+                 "--restart-wait-s. If all reach each other, their logs tell why; when replicas are damaged, "
+                 "`walrus-cli topic recover --lose-data` goes on with what the others have.");
   }
 }
 

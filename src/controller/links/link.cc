@@ -35,7 +35,7 @@ void Link::on_large_answer(io::TimePoint now) {
 }
 
 void Link::on_large_lost(io::TimePoint sent_at, io::TimePoint now) {
-  if (sent_at <= large_lost_at_) return;  // with the same connection
+  if (!is_connected_ || sent_at <= large_lost_at_) return;  // there was no connection, or it is counted already
   ++large_lost_;
   large_lost_at_ = now;
 }

@@ -33,7 +33,7 @@ class Link {
 
   void on_small_answer(const Answer& answer, io::TimePoint sent_at, io::TimePoint now);
   void on_large_answer(io::TimePoint now);
-  /// The probe was sent, and its connection has ended without an answer.
+  /// The probe has failed, and there is no connection any more.
   void on_large_lost(io::TimePoint sent_at, io::TimePoint now);
   void on_probe_of_peer(bool is_large, io::TimePoint now);
   void on_corrupt_frame(io::TimePoint now);

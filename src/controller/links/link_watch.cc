@@ -100,8 +100,7 @@ void LinkWatch::on_reply(NodeId peer, bool is_large, io::TimePoint sent_at, cons
   if (found == links_.end()) return;
   Link& link = found->second;
   if (!is_answer(reply)) {
-    const bool was_sent = reply.error().code == ErrorCode::kOutcomeUnknown;
-    if (is_large && was_sent && !parts_.transport.connected(peer)) link.on_large_lost(sent_at, parts_.loop.now());
+    if (is_large && !parts_.transport.connected(peer)) link.on_large_lost(sent_at, parts_.loop.now());
     return;
   }
   if (is_large) {

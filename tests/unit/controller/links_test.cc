@@ -56,8 +56,9 @@ TEST(Link, IsBrokenWhileOnlySmallProbesPass) {
 TEST(Link, DoesNotBlameLargePacketsForTheProbesOfOneConnection) {
   ProbedLink probed;
   probed.run_for(1s, Passes::kAll);
+  for (const io::Duration age : {500ms, 0ms}) probed.link.on_large_lost(probed.now - age, probed.now);
   probed.run_for(2s, Passes::kNothing);
-  for (const io::Duration age : {2s, 1s}) probed.link.on_large_lost(probed.now - age, probed.now);
+  probed.link.on_large_lost(probed.now, probed.now);
   EXPECT_EQ(probed.state(), LinkState::kCannotConnect);
 }
 
