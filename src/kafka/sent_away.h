@@ -22,6 +22,8 @@ class SentAway {
   static constexpr std::chrono::seconds kStayTime{15};
   /// librdkafka picks a broker at random, so it may come back although there are others.
   static constexpr unsigned kMaxCloses = 4;
+  /// A new client first has to connect to another broker: kcat exits when its only connection ends.
+  static constexpr std::chrono::milliseconds kTimeToConnect{300};
 
   struct Client {
     std::string_view address;
@@ -31,6 +33,7 @@ class SentAway {
 
   /// True if the connection is to be closed. Clients that cannot be told apart may stay until kStayTime is over.
   bool decide(const Client& client, io::TimePoint detached_at, io::TimePoint now) {
+    if (now - client.connected_at < kTimeToConnect) return false;
     Closes& closes = closes_[(crc32c(client.address) ^ crc32c(client.id)) % closes_.size()];
     const unsigned count = now < closes.forgotten_at.load() ? closes.count.load() : 0;
     const bool is_new = client.connected_at >= detached_at && now - client.connected_at < kStayTime;
