@@ -66,7 +66,7 @@ std::vector<ReportedProblem> read_cluster_problems(Field metrics) {
   // The oldest versions report only a count.
   return {{.kind = "unwritable",
            .problem = {.cause = "partitions that cannot be written to: " + std::to_string(unavailable),
-                       .advice = "Start the missing nodes."}}};
+                       .advice = "Start the missing nodes, or mend their links."}}};
 }
 
 std::optional<Tolerance> read_tolerance(Field tolerance) {

@@ -270,9 +270,9 @@ void Node::add_own_problems(const PartitionCount& led, Problems& problems) const
                   "Free some space on its volume, or raise its limit of open files. It goes on by itself."});
   } else if (!member.awaited.empty()) {
     problems.add({ProblemKind::kRaftSuspended,
-                  fmt::format("after its restart it does not vote until node {} responds",
+                  fmt::format("after its restart it does not vote until it hears from node {}",
                               fmt::join(member.awaited, " and node ")),
-                  "Start the nodes that are down: they may have the last changes of the metadata. After "
+                  "Start those nodes, or mend the links to them: they may have the last changes of the metadata. After "
                   "--restart-wait-s it votes without them."});
   }
   scrub_->report(problems);

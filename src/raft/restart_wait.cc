@@ -43,8 +43,9 @@ bool RestartWait::drops(const Message& message, const Members& members, LastEntr
     code_probe<"a restarted member waits for the other voters">();
     if (now < log_after_) return true;
     log_after_ = io::TimePoint::max();
-    log::warn("raft: after its restart this node does not vote until node {} responds, or --restart-wait-s has passed",
-              fmt::join(silent, " and node "));
+    log::warn(
+        "raft: after its restart this node does not vote until it hears from node {}, or --restart-wait-s has passed",
+        fmt::join(silent, " and node "));
     return true;
   }
   return std::ranges::any_of(last_entries_, [&](const auto& known) { return known.second > candidate; });

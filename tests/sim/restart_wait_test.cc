@@ -64,7 +64,7 @@ class RestartWait : public DiskStory, public testing::TestWithParam<std::uint64_
 TEST_P(RestartWait, KeepsACommandThatOnlyALateNodeHas) {
   lose_last_writes(*cluster_.raft_leader(), [&] { ASSERT_EQ(request("REGISTER newest"), "OK"); });
   EXPECT_FALSE(soon([&] { return has_leader(); }, kWait - 2s));
-  EXPECT_THAT(told(), testing::HasSubstr(fmt::format("does not vote until node {} responds", late_)));
+  EXPECT_THAT(told(), testing::HasSubstr(fmt::format("does not vote until it hears from node {}", late_)));
   restart(late_);
   EXPECT_TRUE(soon([&] { return partition("newest") != nullptr; }, 3s));
   expect_writable("a");

@@ -27,8 +27,8 @@ class RestartWait(NodeCase):
         nodes = self.crash_all()
         for node in nodes[:2]:
             self.launch(node, first=nodes[0])
-        self.await_log(nodes[0], "does not vote until node 3 responds")
-        until(lambda: "does not vote until node 3 responds" in self.try_cli(nodes[0], "status").stdout, "status names it")
+        self.await_log(nodes[0], "does not vote until it hears from node 3")
+        until(lambda: "does not vote until it hears from node 3" in self.try_cli(nodes[0], "status").stdout, "status names it")
         self.assertFalse(nodes[0].metrics().get("leader_id"))
         self.launch(nodes[2], first=nodes[0])
         self.assertIn("All is well", self.cli(nodes[0], "status", "--wait", "60"))

@@ -42,10 +42,11 @@ bool add_write_problem(const View& view, const PartitionInfo& partition, const s
     return add("too many of the replicas have lost their disks", kRecoverAdvice);
   }
   if (up <= open.replicas.size() / 2 || unreachable.contains(open.leader)) {
-    return add("too few of the replicas are up", "Start the missing nodes.");
+    return add("too few of the replicas are up", "Start the missing nodes, or mend their links.");
   }
   if (up < partition.topic->effective.min_insync_replicas) {
-    return add("fewer replicas are up than min.insync.replicas", "Start the missing nodes, or lower that config.");
+    return add("fewer replicas are up than min.insync.replicas",
+               "Start the missing nodes, mend their links, or lower that config.");
   }
   if (check_follower_space(view, partition)) return false;
   return add("too few of the replicas have disk space", kFullDiskAdvice);
@@ -62,7 +63,7 @@ void add_read_problem(const View& view, const PartitionInfo& partition, const Se
     problems.add(ProblemKind::kUnreadable, partition.name, "all disks with the open segment are lost", kRecoverAdvice);
   } else {
     problems.add(ProblemKind::kUnreadable, partition.name, "no node that holds one of the segments is up",
-                 "Start the missing nodes.");
+                 "Start the missing nodes, or mend their links.");
   }
 }
 
