@@ -127,7 +127,8 @@ Status check_links(io::Disk& disk, const Config& config, const std::string& dire
   const fs::path root = fs::canonical(directory, error);
   if (error == std::errc::no_such_file_or_directory) return {};
   for (fs::path part; const fs::path& name : fs::path(directory)) {
-    if (std::error_code missing; !fs::is_symlink(part /= name, missing)) continue;
+    part /= name;
+    if (std::error_code missing; !fs::is_symlink(part, missing)) continue;
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("--test-copy: {} is a link, and leads to {}, which the original may use. Put a real copy "
                             "in its place, or give the copy's path without links",

@@ -53,6 +53,20 @@ Status WalCheck::check_end(const std::string& log, std::uint64_t shard) const {
                   log, acceptance_file()));
 }
 
+Status WalCheck::check_begin(const std::string& log, std::uint64_t shard) const {
+  const auto witness = storage::wal::read_witness(disk_, node_, shard).value_or(std::nullopt);
+  WALRUS_ASSIGN(const bool is_accepted, disk_.exists(acceptance_file()));
+  if (!witness || is_accepted) return {};
+  const auto survey = storage::wal::survey(disk_, log, witness);
+  if (!survey || survey->checkpoint.first_group <= witness->checkpoint.first_group) return {};
+  return fail(
+      ErrorCode::kIdentityRefused,
+      fmt::format("the write-ahead log {} is newer than the data directory, which may lack records that the log "
+                  "has dropped. Copy both at one instant, or while the node is stopped. To start without those "
+                  "records, create the empty file {}",
+                  log, acceptance_file()));
+}
+
 void WalCheck::mark(std::uint64_t shard) {
   const std::string log = storage::layout::wal_directory(node_, shard);
   if (read_wal_owner(disk_, log)) return;

@@ -25,6 +25,9 @@ class WalCheck {
   /// For a log on another volume. Fails if it ends before the shard's witness says, as an outdated or emptied one does,
   /// unless the operator has accepted that.
   Status check_end(const std::string& log, std::uint64_t shard) const;
+  /// For a test copy. Fails if `log` was copied after a clean stop, and the data directory before it. A crash during
+  /// a stop can look the same, so other nodes do not check this.
+  Status check_begin(const std::string& log, std::uint64_t shard) const;
 
   /// Marks the shard's log for check_owner(). On a full disk that is left to the next start.
   void mark(std::uint64_t shard);

@@ -185,6 +185,7 @@ class Placement {
       const std::string elsewhere = is_in_root ? place_of(shard) : wal.target();
       WALRUS_TRY(check_.check_owner(elsewhere.empty() ? wal.path() : elsewhere, shard));
       if (!elsewhere.empty()) WALRUS_TRY(check_.check_end(elsewhere, shard));
+      if (!config_.test_copy.empty()) WALRUS_TRY(check_.check_begin(elsewhere.empty() ? wal.path() : elsewhere, shard));
     }
     return {};
   }

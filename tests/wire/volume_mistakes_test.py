@@ -270,6 +270,9 @@ class CopyOfOneNode(NodeCase):
         for flags in [], ["--wal-dir", copy.folder / "empty"]:
             self.await_exit(self.launch(copy, "--shards", "1", "--test-copy", "trial", *flags), 3)
             self.assertIn("is a link to the original's write-ahead log", self.log(copy))
+        shutil.copytree(self.folder / "wal", copy.folder / "later")
+        self.await_exit(self.launch(copy, "--shards", "1", "--wal-dir", copy.folder / "later", "--test-copy", "trial"), 4)
+        self.assertIn("is newer than the data directory", self.log(copy))
         self.await_log(self.launch(copy, "--shards", "1", "--wal-dir", copy.folder / "wal", "--test-copy", "trial"), "is ready")
         self.assertEqual(Client([copy]).values("logs"), [1])
 
