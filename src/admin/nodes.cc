@@ -179,7 +179,7 @@ std::vector<std::string> removal_effects(const metadata::View& view, NodeId node
   if (load.last_replicas > 0) {
     effects.push_back(
         fmt::format("Segments with records that may be on no other running node: {}. Their partitions can lose "
-                    "records, and stop until `walrus-cli topic recover`. To prevent that, {}drain node {} first.",
+                    "records, and stop until `walrus-cli topic recover`. To prevent that, {}let a drain empty node {}.",
                     load.last_replicas, some_are_down ? "start the nodes that are down, and " : "", node));
   }
   add_move_effects(load, effects);
@@ -219,7 +219,7 @@ io::Flow<Status> remove_node(Call call, NodeId node, bool lose_data) {
     if (thin == 0) return command;
     return fail(ErrorCode::kRefused,
                 fmt::format("node {} holds {} segments that have fewer copies elsewhere than their topics want: drain "
-                            "it and wait until it holds nothing that can move, or stop it first",
+                            "it and wait until it holds nothing that can move",
                             node, thin));
   };
   return change_cluster(std::move(call), access::Action::kAlterCluster, {}, plan);

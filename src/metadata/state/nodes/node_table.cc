@@ -101,10 +101,12 @@ Status check_dispensable(const Draft& draft, NodeId node) {
     }
   }
   if (needed == 0) return {};
-  return fail(ErrorCode::kRefused,
-              fmt::format("node {} is still needed for {} segments, one of them of topic {}: drain it first, and wait "
-                          "until it holds nothing{}",
-                          node, needed, first, draft.is_up(node) ? "" : ". If its disk is lost, add --lose-data"));
+  return fail(
+      ErrorCode::kRefused,
+      fmt::format("node {} is still needed for {} segments, one of them of topic {}: {}drain it first, and wait "
+                  "until it holds nothing{}",
+                  node, needed, first, draft.is_up(node) ? "" : "start it, ",
+                  draft.is_up(node) ? "" : ". If its disk is lost, add --lose-data"));
 }
 
 /// An empty directory may be a volume that is not mounted. So only an operator can give up the last replica of a
