@@ -57,6 +57,27 @@ stats::NodeMetrics::Repair repair_figures(const controller::RepairCounters& repa
           .without_space = repair.without_space};
 }
 
+std::optional<stats::BackupFigures> backup_of(const ThreadContext& context, const metadata::View& view,
+                                              const metadata::PartitionHealth& health, std::int64_t now_ms) {
+  std::optional<stats::BackupFigures> backup =
+      stats::backup_figures(view, health, now_ms, context.config.backup_interval);
+  if (!context.self.test_copy.empty() && !context.config.bucket.location.empty()) {
+    backup = {.location = context.config.bucket.location,
+              .timeline = view.backup().state.timeline(),
+              .drill = true,
+              .remote_bytes = health.remote_bytes};
+  }
+  if (backup) {
+    const backup::BucketCounters& bucket = context.node.bucket_counters();
+    backup->uploaded_bytes = bucket.uploaded_bytes;
+    backup->downloaded_bytes = bucket.downloaded_bytes;
+    backup->deleted_objects = bucket.deleted_objects;
+    backup->failures = bucket.failures;
+    backup->cache_bytes = bucket.cache_bytes;
+  }
+  return backup;
+}
+
 }  // namespace
 
 void MetricsSampler::sample(std::move_only_function<void(stats::NodeMetrics)> done) {
@@ -87,22 +108,7 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
   const std::optional<io::DiskSpace> wal_space = context_.node.volume().wal_space();
   const metadata::NodeInfo* self = view->find_node(context_.config.node_id);
   const cleaner::SharedState& cleaners = context_.node.cleaners();
-  std::optional<stats::BackupFigures> backup =
-      stats::backup_figures(*view, health, loop_.wall_ms(), context_.config.backup_interval);
-  if (!context_.self.test_copy.empty() && !context_.config.bucket.location.empty()) {
-    backup = {.location = context_.config.bucket.location,
-              .timeline = view->backup().state.timeline(),
-              .drill = true,
-              .remote_bytes = health.remote_bytes};
-  }
-  if (backup) {
-    const backup::BucketCounters& bucket = context_.node.bucket_counters();
-    backup->uploaded_bytes = bucket.uploaded_bytes;
-    backup->downloaded_bytes = bucket.downloaded_bytes;
-    backup->deleted_objects = bucket.deleted_objects;
-    backup->failures = bucket.failures;
-    backup->cache_bytes = bucket.cache_bytes;
-  }
+  std::optional<stats::BackupFigures> backup = backup_of(context_, *view, health, loop_.wall_ms());
   const auto tolerance = raft.leader_id ? std::optional(health_.tolerance()) : std::nullopt;
   stats::NodeMetrics metrics{
       .raft = std::move(raft),
