@@ -24,9 +24,9 @@ void check_members(const std::vector<Member>& members, const std::set<NodeId>& c
   const bool lacks_voters = std::cmp_less(std::ranges::count_if(members, &Member::voter), kFewestThatTolerateOne);
   for (const Member& member : members) {
     if (!member.up && cut_off.contains(member.id)) {
-      findings.push_back({kind("node_detached"),
-                          fmt::format("node {} runs, but is cut off from the Raft leader", member.id),
-                          "It sends its clients to other nodes, and returns by itself when its links work."});
+      findings.push_back(
+          {kind("node_detached"), fmt::format("node {} runs, but is cut off from the Raft leader", member.id),
+           "Other nodes take its partitions over where they can. It returns by itself when its links work."});
     } else if (!member.up) {
       findings.push_back({kind("node_down"), fmt::format("node {} is down", member.id),
                           "Start it again, or remove it if it will not return."});

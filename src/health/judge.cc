@@ -114,7 +114,11 @@ Verdict judge(const Survey& survey) {
   for (const Survey::Answer& answer : survey.answers) {
     if (!is_in_other_cluster(answer.facts, *newest)) members.push_back(&answer.facts);
   }
-  const std::set<NodeId> cut_off = check_links(members, findings);
+  std::set<NodeId> cut_off = check_links(members, findings);
+  for (const NodeFacts* node : members) {  // a link that comes and goes may work at this moment
+    const auto has_failed = [](const LinkFacts& link) { return link.failures > 0; };
+    if (is_left_out(*node, *newest) && std::ranges::any_of(node->links, has_failed)) cut_off.insert(node->id);
+  }
   for (const Survey::Answer& answer : survey.answers) {
     if (is_in_other_cluster(answer.facts, *newest)) {
       findings.push_back(other_cluster(answer.facts, *newest));

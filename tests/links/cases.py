@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import Any
 
 LARGE = "ip length > 1450"
+LOST_BOTH_WAYS = "large packets between BOTH are lost|BOTH cannot connect to each other: the TLS handshake"
 
 
 @dataclass(frozen=True)
@@ -59,9 +60,9 @@ CASES = {
     "block_in": Case(lambda s: s.network.block([s.leader, s.b], [s.a]), "node {b} cannot connect to node {a}"),
     "isolate_follower": Case(cut_from_all("a"), "node {a} runs, but is cut off"),
     "isolate_leader": Case(cut_from_all("leader"), "node {leader} runs, but is cut off"),
-    "mtu_follower": Case(cut_from_all("a", LARGE), between("a", "b", "large packets between BOTH are lost")),
-    "mtu_leader": Case(cut_from_all("leader", LARGE), between("leader", "b", "large packets between BOTH are lost")),
-    "mtu_one_way": Case(lambda s: s.network.drop([s.a], [s.b], LARGE), "large packets from node {a} to node {b} are lost"),
+    "mtu_follower": Case(cut_from_all("a", LARGE), between("a", "b", LOST_BOTH_WAYS)),
+    "mtu_leader": Case(cut_from_all("leader", LARGE), between("leader", "b", LOST_BOTH_WAYS)),
+    "mtu_one_way": Case(lambda s: s.network.drop([s.a], [s.b], LARGE), "large packets from node {a} to node {b} are lost|TLS handshake"),
     "loss_20_percent": Case(cut_from_all("a", "numgen random mod 100 < 20")),
     "flap": Case(flap, "node {a} leads no topics: keeps failing"),
     "crash_loop": Case(crash_loop, "node {a} leads no topics: keeps failing"),

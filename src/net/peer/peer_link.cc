@@ -132,9 +132,10 @@ void PeerLink::connect() {
   connect_timer_ = context_.loop.after(context_.connect_timeout, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (!self || self->state_ == State::kReady) return;
-    const bool looks_up = self->lookup_.in_flight();
-    self->give_up(
-        {ErrorCode::kUnavailable, looks_up ? "the name server does not answer" : "connecting takes too long"});
+    const char* cause = "connecting takes too long";
+    if (self->connecting_) cause = "the TLS handshake does not end, as when large packets are lost or the node hangs";
+    if (self->lookup_.in_flight()) cause = "the name server does not answer";
+    self->give_up({ErrorCode::kUnavailable, cause});
   });
   auto parts = split_address(address_);
   if (context_.former != nullptr && context_.former->is_banned(address_)) {
