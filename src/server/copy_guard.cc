@@ -200,7 +200,7 @@ Result<std::string> claim_test_copy(io::Disk& disk, const Config& config) {
                 fmt::format("--test-copy: {} seems to be {}, since the node was last started with it on this machine. "
                             "Give a copy of it: the test would take it over, and its owner could no longer start. Only "
                             "if it is a copy already, as on a cloned machine, delete {}/{}",
-                            directory, saved.empty() ? "the original's" : "in use by the test copy " + saved,
+                            directory, saved.empty() ? "the original's" : "the original's or another test copy's",
                             config.node_directory(), file));
   }
   if (config.test_copy.empty() || config.test_copy == saved) return saved;

@@ -159,6 +159,14 @@ class Placement {
     }
     is_linked_to_root_ |= is_apart_ && wal.is_at(place_of(shard));
     WALRUS_ASSIGN(const bool is_in_root, has_log_in_root(wal, shard));
+    const bool has_other_log =
+        is_apart_ && !is_in_root && !wal.is_at(place_of(shard)) && disk_.exists(place_of(shard)).value_or(false);
+    if (has_other_log && !config_.test_copy.empty()) {
+      return fail(ErrorCode::kIdentityRefused,
+                  fmt::format("{} and {} were not last used together. Give the --wal-dir that was copied with this "
+                              "directory. If there is none, take both copies again",
+                              root_.path(), node_));
+    }
     if (is_in_root || wal.target().empty()) return {};
     WALRUS_TRY(check_link(disk_, wal, shard, config_, own_));
     // The node of the original data directory may be running on these logs.
@@ -211,10 +219,6 @@ class Placement {
     }
     WALRUS_TRY(root_.has_owner() ? root_.check_owner(own_) : root_.set_owner(own_));
     if (root_.pairing() != WalRoot::Pairing::kSameStart && !is_linked_to_root_ && !logs.empty()) {
-      if (!config_.test_copy.empty()) {
-        return fail(ErrorCode::kIdentityRefused,
-                    root + " has write-ahead logs that were not last used with this test copy. Give its own --wal-dir");
-      }
       return fail(
           ErrorCode::kIdentityRefused,
           fmt::format(

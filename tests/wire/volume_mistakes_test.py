@@ -285,7 +285,10 @@ class CopyOfOneNode(NodeCase):
         second = self.copy_of(first.folder, "second")
         for flags in [], ["--test-copy", "trial"]:
             self.await_exit(self.launch(second, "--shards", "1", "--wal-dir", first.folder / "wal", *flags), 3)
-            self.assertIn("seems to be in use by the test copy trial", self.log(second))
+            self.assertIn("or another test copy's", self.log(second))
+        early = self.copy_of(self.folder, "early")
+        self.await_exit(self.launch(early, "--shards", "1", "--wal-dir", second.folder / "wal", "--test-copy", "other"), 4)
+        self.assertRegex(self.log(early), "second/wal/node_1 and .* take both copies again")
 
     def test_it_takes_its_own_log_while_the_original_goes_on(self):
         original = self.start("--shards", "1", "--wal-dir", self.folder / "wal")
