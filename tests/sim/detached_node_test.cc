@@ -65,6 +65,17 @@ TEST(DetachedNode, AMinorityGoesOnWithThePartitionsWhoseQuorumItHas) {
   }
 }
 
+TEST(DetachedNode, NoNodeIsDetachedWhenAMajorityDiesWithTheLeader) {
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    SimCluster cluster({.seed = seed, .nodes = 5});
+    ASSERT_TRUE(cluster.form());
+    cluster.world().run_for(cluster.world().random().between(1s, 2s));
+    for (const std::uint64_t node : {1, 2, 3}) cluster.kill_process(NodeId(node));
+    const auto is_detached = [&] { return cluster.node(NodeId(4))->metadata().client().contact().is_detached(); };
+    EXPECT_FALSE(cluster.world().run_until(is_detached, 4s)) << seed;
+  }
+}
+
 TEST(DetachedNode, ReturnsWhenAVoterWithFewerBrokenLinksLeads) {
   SimCluster cluster({.seed = 8, .nodes = 5});
   ASSERT_TRUE(cluster.form());

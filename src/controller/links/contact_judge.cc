@@ -25,7 +25,9 @@ std::vector<NodeId> unreachable_nodes(const ContactJudge::Facts& facts, NodeId s
 
 }  // namespace
 
-Contact ContactJudge::verdict(const Facts& facts, io::Duration alone_for) const {
+Contact ContactJudge::verdict(const Facts& facts, io::Duration alone_for, io::TimePoint now) const {
+  // The links to nodes that have died with the leader are not broken yet, and their last answers name it.
+  const bool is_early = alone_for < limits::kPeerSilenceLimit;
   Contact contact{.side = {self_}};
   std::size_t voters = 0;
   std::size_t elsewhere = 0;  // voters
@@ -35,7 +37,7 @@ Contact ContactJudge::verdict(const Facts& facts, io::Duration alone_for) const 
     if (id == self_) continue;
     const auto found = facts.links.find(id);
     const Link* const link = found != facts.links.end() ? &found->second : nullptr;
-    if (link != nullptr && !link->is_broken()) {
+    if (link != nullptr && (is_early ? link->is_fresh(now) : !link->is_broken())) {
       // A node that has a leader can fence this side's partitions, through the replicas that it reaches.
       if (link->last_answer().has_leader || link->last_answer().peer_has_leader) {
         return {.state = Contact::State::kDetached, .side = {self_}};
@@ -64,7 +66,7 @@ Contact ContactJudge::judge(const Facts& facts, io::TimePoint now) {
   }
   if (!outage_) outage_ = {.began = now, .version = facts.view.version()};
   const io::Duration alone_for = now - outage_->began;
-  Contact contact = verdict(facts, alone_for);
+  Contact contact = verdict(facts, alone_for, now);
   if (!contact.is_detached()) {
     detach_at_.reset();
   } else if (!detach_at_) {

@@ -27,7 +27,7 @@ class ContactJudge {
 
  private:
   /// What the links say at this moment, for a node without a leader.
-  metadata::Contact verdict(const Facts& facts, io::Duration alone_for) const;
+  metadata::Contact verdict(const Facts& facts, io::Duration alone_for, io::TimePoint now) const;
 
   const NodeId self_;
   std::optional<metadata::Contact::Outage> outage_;  // while there is no leader

@@ -19,6 +19,7 @@ void Link::on_small_answer(const Answer& answer, io::TimePoint sent_at, io::Time
   }
   answer_ = answer;
   answered_at_ = now;
+  if (!is_broken_) diagnosis_ = {};
   round_trip_ = now - sent_at;
 }
 

@@ -52,6 +52,8 @@ class Link {
   /// back.
   bool is_unstable(io::TimePoint now) const { return link_.holds(now) || (is_broken_ && link_.is_repeat(since_)); }
   bool peer_keeps_crashing(io::TimePoint now) const { return process_.holds(now); }
+  /// The last probes were answered. A node that has just died still has a link that works.
+  bool is_fresh(io::TimePoint now) const { return !is_broken_ && now - answered_at_ <= 2 * kProbeInterval; }
   /// The peer's probes have stopped coming, so its other calls have, too. Older versions send none.
   bool peer_is_mute(io::TimePoint now) const { return answer_.process != 0 && now - called_at_ >= kBrokenAfter; }
   /// It is stable, and the peer's probes arrive, too.

@@ -79,7 +79,7 @@ void LinkWatch::tick() {
 void LinkWatch::judge(NodeId peer, Link& link) {
   const io::TimePoint now = parts_.loop.now();
   link.judge(now, parts_.transport.connected(peer));
-  if (link.is_broken()) link.set_diagnosis(parts_.transport.diagnose(peer));
+  if (!link.is_fresh(now)) link.set_diagnosis(parts_.transport.diagnose(peer));
   if (link.state(now) != LinkState::kLosesLargePackets) return;
   const std::string line = fmt::format("large packets to node {} are lost, and small ones arrive: check the MTU", peer);
   if (warnings_.due(line, now)) log::warn("{}", line);
@@ -118,9 +118,12 @@ io::Message LinkWatch::answer(NodeId from, const io::Message& probe) {
   if (found != links_.end()) found->second.on_probe_of_peer(!probe.body.empty(), parts_.loop.now());
   peer::RoundTripReply reply;
   reply.set_process(process_);
-  reply.set_has_leader(has_leader());
-  reply.set_peer_has_leader(std::ranges::any_of(links_, [from](const auto& link) {
-    return link.first != from && link.second.works() && link.second.last_answer().has_leader;
+  // The caller may detach itself on this word, so it must not be about a leader that has just died.
+  const io::TimePoint now = parts_.loop.now();
+  const auto to_leader = links_.find(parts_.find_leader().value_or(parts_.self));
+  reply.set_has_leader(has_leader() && (to_leader == links_.end() || to_leader->second.is_fresh(now)));
+  reply.set_peer_has_leader(std::ranges::any_of(links_, [&](const auto& link) {
+    return link.first != from && link.second.is_fresh(now) && link.second.last_answer().has_leader;
   }));
   return io::make_message(peer::ROUND_TRIP, reply);
 }
