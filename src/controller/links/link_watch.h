@@ -14,6 +14,7 @@
 #include "io/log_rate_limiter.h"
 #include "io/transport.h"
 #include "metadata/metadata_client.h"
+#include "metadata/state/nodes/racks.h"
 
 namespace walrus::controller {
 
