@@ -258,13 +258,18 @@ class CopyOfOneNode(NodeCase):
             shutil.copytree(folder / directory, copy.folder / directory, symlinks=True)
         return copy
 
-    def test_it_is_refused_without_the_copy_of_the_log(self):
+    def running_node_and_its_snapshot(self):
+        """Both have one record."""
         original = self.start("--shards", "1", "--wal-dir", self.folder / "wal")
         self.cli(original, "topic", "create", "logs")
         self.cli(original, "put", "logs", "1")
         self.freeze(original)
         copy = self.copy_of(self.folder, "copy")
         original.process.send_signal(signal.SIGCONT)
+        return original, copy
+
+    def test_it_is_refused_without_the_copy_of_the_log(self):
+        original, copy = self.running_node_and_its_snapshot()
         original.process.terminate()  # its log drops the record
         self.await_exit(original, 0)
         for flags in [], ["--wal-dir", copy.folder / "empty"]:
@@ -291,12 +296,7 @@ class CopyOfOneNode(NodeCase):
         self.assertRegex(self.log(early), "second/wal/node_1 and .* take both copies again")
 
     def test_it_takes_its_own_log_while_the_original_goes_on(self):
-        original = self.start("--shards", "1", "--wal-dir", self.folder / "wal")
-        self.cli(original, "topic", "create", "logs")
-        self.cli(original, "put", "logs", "1")
-        self.freeze(original)
-        copy = self.copy_of(self.folder, "copy")
-        original.process.send_signal(signal.SIGCONT)
+        original, copy = self.running_node_and_its_snapshot()
         self.cli(original, "put", "logs", "2")
         self.await_log(self.launch(copy, "--shards", "1", "--wal-dir", self.folder / "copy/wal", "--test-copy", "trial"), "is ready")
         self.assertEqual([Client([node]).values("logs") for node in (copy, original)], [[1], [1, 2]])
