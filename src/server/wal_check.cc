@@ -39,10 +39,15 @@ Status WalCheck::check_owner(const std::string& log, std::uint64_t shard) const 
                   log));
 }
 
-Status WalCheck::check_end(const std::string& log, std::uint64_t shard) const {
-  const auto witness = storage::wal::read_witness(disk_, node_, shard).value_or(std::nullopt);
+Result<std::optional<storage::wal::Witness>> WalCheck::witness_to_check(std::uint64_t shard) const {
   WALRUS_ASSIGN(const bool is_accepted, disk_.exists(acceptance_file()));
-  if (!witness || is_accepted) return {};
+  if (is_accepted) return std::optional<storage::wal::Witness>();
+  return storage::wal::read_witness(disk_, node_, shard).value_or(std::nullopt);
+}
+
+Status WalCheck::check_end(const std::string& log, std::uint64_t shard) const {
+  WALRUS_ASSIGN(const auto witness, witness_to_check(shard));
+  if (!witness) return {};
   WALRUS_ASSIGN(const auto names, disk_.list(log));
   WALRUS_ASSIGN(const storage::wal::Survey survey, storage::wal::survey(disk_, log, witness));
   if (!names.empty() && !ends_early(survey)) return {};
@@ -54,9 +59,8 @@ Status WalCheck::check_end(const std::string& log, std::uint64_t shard) const {
 }
 
 Status WalCheck::check_begin(const std::string& log, std::uint64_t shard) const {
-  const auto witness = storage::wal::read_witness(disk_, node_, shard).value_or(std::nullopt);
-  WALRUS_ASSIGN(const bool is_accepted, disk_.exists(acceptance_file()));
-  if (!witness || is_accepted) return {};
+  WALRUS_ASSIGN(const auto witness, witness_to_check(shard));
+  if (!witness) return {};
   const auto survey = storage::wal::survey(disk_, log, witness);
   if (!survey || survey->checkpoint.first_group <= witness->checkpoint.first_group) return {};
   return fail(

@@ -5,12 +5,14 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "base/ids.h"
 #include "base/result.h"
 #include "io/file.h"
+#include "storage/wal/witness.h"
 
 namespace walrus::server {
 
@@ -35,6 +37,8 @@ class WalCheck {
   Status end_acceptance();
 
  private:
+  /// Nothing if the shard has no readable witness, or the operator has accepted a loss.
+  Result<std::optional<storage::wal::Witness>> witness_to_check(std::uint64_t shard) const;
   std::uint64_t mark_of(std::uint64_t shard) const { return (disk_id_.high() ^ disk_id_.low()) + shard; }
   std::string acceptance_file() const { return node_ + "/accept_wal_loss"; }
 
