@@ -163,9 +163,7 @@ void PutQueue::send_ready(const metadata::PartitionInfo& partition) {
 /// Each attempt over a broken link would take seconds, and a Kafka client can go to the leader itself.
 bool PutQueue::is_better_redirected(const PutBatch& refused, const metadata::PartitionInfo& partition) const {
   if (refused.source != FrontEnd::kKafka || context_.leader.local(partition)) return false;
-  const metadata::ViewPtr view = context_.metadata.view();
-  const metadata::NodeInfo* const self = view->find_node(context_.leader.self());
-  return self != nullptr && metadata::has_bad_links(*self);
+  return metadata::has_bad_links(*context_.metadata.view(), context_.leader.self());
 }
 
 void PutQueue::follow_options(const metadata::PartitionInfo& partition) {

@@ -10,8 +10,7 @@
 namespace walrus::kafka {
 
 inline bool has_bad_links(const Context& context, const metadata::View& view) {
-  const metadata::NodeInfo* const self = view.find_node(context.self);
-  return self != nullptr && metadata::has_bad_links(*self);
+  return metadata::has_bad_links(view, context.self);
 }
 
 /// The client can reach the partition's leader, and that node is not degraded.

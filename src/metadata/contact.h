@@ -49,9 +49,10 @@ struct Contact {
 
 /// The cluster has found that a running node is cut off from another one, or keeps failing. It takes one that has just
 /// reached the Raft leader again for down.
-inline bool has_bad_links(const NodeInfo& node) {
-  return node.state == NodeState::kDown || node.degradation == Degradation::kCutOff ||
-         node.degradation == Degradation::kUnstable;
+inline bool has_bad_links(const View& view, NodeId id) {
+  const NodeInfo* const node = view.find_node(id);
+  return node != nullptr && (node->state == NodeState::kDown || node->degradation == Degradation::kCutOff ||
+                             node->degradation == Degradation::kUnstable);
 }
 
 /// The refusal of a detached node.

@@ -15,8 +15,7 @@ constexpr auto kDetachDelayAfterWait = std::chrono::milliseconds(1'500);
 
 std::vector<NodeId> unreachable_nodes(const ContactJudge::Facts& facts, NodeId self) {
   std::vector<NodeId> unreachable;
-  const metadata::NodeInfo* const own = facts.view.find_node(self);
-  if (own == nullptr || !metadata::has_bad_links(*own)) return unreachable;
+  if (!metadata::has_bad_links(facts.view, self)) return unreachable;
   for (const auto& [id, link] : facts.links) {
     if (link.is_broken()) unreachable.push_back(id);
   }
