@@ -20,7 +20,7 @@ bool SimConnection::send(SideName from, SimFrame frame) {
   Pipe& pipe = pipes_[from];
   const std::size_t size = frame.size();
   if (broken_ || !open_[from]) return false;
-  if (!pipe.frames.empty() && pipe.bytes + size > limits::kMaxPeerQueuedBytes) return false;
+  if (pipe.bytes > 0 && pipe.bytes + size > limits::kMaxPeerQueuedBytes) return false;
   const NodeId sender = sides_[from].node;
   const NodeId receiver = sides_[other(from)].node;
   if (network_.observer_) network_.observer_({.connection = number_, .from = sender, .to = receiver, .frame = frame});
@@ -35,12 +35,43 @@ bool SimConnection::send(SideName from, SimFrame frame) {
     });
     return true;
   }
-  pipe.last_arrival =
-      std::max(pipe.last_arrival, network_.world_.environment().now() + network_.delay(sender, receiver));
   pipe.bytes += size;
+  if (network_.bytes_per_second_ == 0 && pipe.unsent.empty()) {
+    propagate(from, std::move(frame));
+    return true;
+  }
+  pipe.unsent.push_back(std::move(frame));
+  if (pipe.unsent.size() == 1) transmit(from, 0);
+  return true;
+}
+
+/// Sends the next burst of the first unsent frame, at this connection's share of the link.
+void SimConnection::transmit(SideName from, std::size_t sent_bytes) {
+  constexpr std::size_t kBurstBytes = 16 * limits::kKiB;
+  Pipe& pipe = pipes_[from];
+  const auto& senders = network_.link(sides_[from].node, sides_[other(from)].node).senders;
+  const std::size_t bytes = std::min(kBurstBytes, pipe.unsent.front().size() - sent_bytes);
+  const std::uint64_t rate = network_.bytes_per_second_;
+  const Duration time = rate == 0 ? Duration(0) : Duration(bytes * std::nano::den / rate) * senders.use_count();
+  auto on_sent = [weak = weak_from_this(), from, sent = sent_bytes + bytes, share = senders]() mutable {
+    share.reset();
+    const auto self = weak.lock();
+    if (!self) return;
+    std::deque<SimFrame>& unsent = self->pipes_[from].unsent;
+    if (sent < unsent.front().size()) return self->transmit(from, sent);
+    self->propagate(from, std::move(unsent.front()));
+    unsent.pop_front();
+    if (!unsent.empty()) self->transmit(from, 0);
+  };
+  pipe.transmission = network_.world_.environment().after(time, std::move(on_sent));
+}
+
+void SimConnection::propagate(SideName from, SimFrame frame) {
+  Pipe& pipe = pipes_[from];
+  const Duration delay = network_.delay(sides_[from].node, sides_[other(from)].node);
+  pipe.last_arrival = std::max(pipe.last_arrival, network_.world_.environment().now() + delay);
   pipe.frames.push_back({pipe.last_arrival, std::move(frame)});
   if (pipe.frames.size() == 1) arm(from);
-  return true;
 }
 
 void SimConnection::arm(SideName from) {

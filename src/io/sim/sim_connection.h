@@ -62,13 +62,17 @@ class SimConnection : public std::enable_shared_from_this<SimConnection> {
   };
   /// What was sent on one side and has not arrived.
   struct Pipe {
+    std::deque<SimFrame> unsent;  ///< wait for the link's bandwidth; the first is being transmitted
+    Timer transmission;
     std::deque<InFlightFrame> frames;
-    std::size_t bytes = 0;
+    std::size_t bytes = 0;  ///< of both
     TimePoint last_arrival{};
     Timer arrival;
     Timer stall;  ///< armed once a frame is stuck: ends the connection
   };
   static SideName other(SideName side) { return side == kCaller ? kCalled : kCaller; }
+  void transmit(SideName from, std::size_t sent_bytes);
+  void propagate(SideName from, SimFrame frame);
   void arm(SideName from);
   void arrive(SideName from);
   void end(SideName side, const std::string& why);

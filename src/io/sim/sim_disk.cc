@@ -160,9 +160,20 @@ std::uint64_t SimDisk::free_inodes() const {
   return inodes_ == UINT64_MAX ? inodes_ : inodes_ - std::min(inodes_, tree_.used_inodes());
 }
 
+void SimDisk::set_bandwidth(std::uint64_t bytes_per_second) {
+  bytes_per_second_ = bytes_per_second;
+  idle_at_ = {};
+}
+
+void SimDisk::enqueue(std::uint64_t bytes) {
+  if (bytes_per_second_ == 0) return;
+  idle_at_ = std::max(idle_at_, world_.now()) + Duration(bytes * std::nano::den / bytes_per_second_);
+}
+
 void SimDisk::complete_later(Task effect) {
   const std::uint64_t number = next_in_flight_++;
-  const Duration latency = random_.between(latency_low_, latency_high_);
+  const Duration latency =
+      std::max(idle_at_ - world_.now(), Duration(0)) + random_.between(latency_low_, latency_high_);
   in_flight_[number] = world_.environment().after(latency, [this, number, effect = std::move(effect)]() mutable {
     in_flight_.erase(number);
     effect();

@@ -13,7 +13,8 @@
 // Crash points: set_hook() is called before each change (and each completion of an asynchronous one), and
 // image_after_power_cut() gives a second disk as a power cut at that moment could leave it, without disturbing the run.
 //
-// Faults: fail_nth(), set_capacity(), set_inodes(), set_latency(), flip_bits(), add_bad_sector(), wipe().
+// Faults: fail_nth(), set_capacity(), set_inodes(), set_latency(), set_bandwidth(), flip_bits(), add_bad_sector(),
+// wipe().
 //
 // One thread; outlives its files.
 #pragma once
@@ -93,6 +94,9 @@ class SimDisk final : public Disk {
   void set_max_open_files(std::size_t files) { max_open_files_ = files; }
   /// Range of the virtual latency of asynchronous calls. Default 50 µs to 500 µs.
   void set_latency(Duration low, Duration high);
+  /// The disk serves writes and asynchronous reads in order, at this rate. A blocking sync holds its loop until the
+  /// queue is empty. 0: no limit.
+  void set_bandwidth(std::uint64_t bytes_per_second);
   void flip_bits(const std::string& path, std::uint64_t position, std::uint8_t mask = 1);
   /// Reads of the 4 KiB around `position` fail, also after a crash, until all of them are written anew.
   void add_bad_sector(const std::string& path, std::uint64_t position);
@@ -139,6 +143,9 @@ class SimDisk final : public Disk {
   std::uint64_t free_inodes() const;
   /// Runs `effect` (the hook and what the device does) after a latency, unless the power goes before.
   void complete_later(Task effect);
+  /// Adds a transfer to the queue of a disk whose bandwidth is limited.
+  void enqueue(std::uint64_t bytes);
+  void block_until_idle() { world_.block_until(idle_at_); }
   void end_life();
 
   SimWorld& world_;
@@ -156,6 +163,8 @@ class SimDisk final : public Disk {
   bool powered_ = true;
   Duration latency_low_ = std::chrono::microseconds(50);
   Duration latency_high_ = std::chrono::microseconds(500);
+  std::uint64_t bytes_per_second_ = 0;
+  TimePoint idle_at_{};
   std::shared_ptr<SimDiskLife> life_ = std::make_shared<SimDiskLife>();
   std::map<std::uint64_t, Timer> in_flight_;
   std::uint64_t next_in_flight_ = 0;

@@ -69,6 +69,7 @@ Status SimFile::start_write(std::uint64_t position, std::string_view bytes, std:
   } else {
     fits = disk_.random_.below(bytes.size() + 1);
   }
+  disk_.enqueue(fits);
   sequence = disk_.tree_.next_sequence();
   // The part of a failed direct write stays pending for ever: a crash may keep it or not.
   state_->inode->write(sequence, position, bytes.substr(0, fits), options_.direct_sync);
@@ -78,13 +79,16 @@ Status SimFile::start_write(std::uint64_t position, std::string_view bytes, std:
 Status SimFile::write(std::uint64_t position, std::string_view bytes) {
   std::uint64_t sequence = 0;
   WALRUS_TRY(start_write(position, bytes, sequence));
-  if (options_.direct_sync) state_->inode->commit(sequence);
+  if (!options_.direct_sync) return {};
+  state_->inode->commit(sequence);
+  disk_.block_until_idle();
   return {};
 }
 
 Status SimFile::sync() {
   WALRUS_TRY(usable());
   const Status status = disk_.begin(Operation::kSync, path_);
+  disk_.block_until_idle();
   const std::uint64_t last = disk_.tree_.last_sequence();
   if (status) {
     state_->inode->commit_buffered(last);
@@ -115,6 +119,7 @@ Status SimFile::prewrite(std::uint64_t size) {
   const std::uint64_t from = state_->inode->visible().size();
   if (from < size) {
     WALRUS_TRY(disk_.begin(Operation::kWrite, path_, from, size - from));
+    disk_.enqueue(size - from);
     const std::uint64_t max_end = disk_.max_size(*state_->inode, size);
     if (max_end > from) state_->inode->write_zeros(disk_.tree_.next_sequence(), from, std::min(max_end, size) - from);
     if (max_end < size) return fail(ErrorCode::kDiskFull, "prewrite " + path_ + ": No space left on device");
@@ -163,6 +168,7 @@ void SimFile::async_read(std::uint64_t position, char* into, std::size_t size, R
   WALRUS_ASSERT(loop_ != nullptr);
   check_alignment(position, into, size);
   Status status = begin_read(position, size);
+  disk_.enqueue(size);
   auto effect = [&loop = *loop_, state = state_, position, into, size, status = std::move(status),
                  done = std::move(done)]() mutable {
     std::string content(status ? size : 0, '\0');

@@ -36,6 +36,8 @@ Timer SimLoop::after(Duration delay, Task task) {
 
 bool SimLoop::in_thread() const { return world_.running_ == nullptr || world_.running_ == this; }
 
+bool SimLoop::runnable() const { return !paused_ && !ready_.empty() && busy_until_ <= world_.now_; }
+
 void SimLoop::stop() {
   if (stopped_) return;
   WALRUS_ASSERT(this != world_.environment_);
@@ -68,6 +70,10 @@ SimLoop& SimWorld::make_loop(std::string name) {
       std::unique_ptr<SimLoop>(new SimLoop(*this, std::move(name), loops_.size(), Random(mix(seed_, loops_.size())))));
   live_.push_back(loops_.back().get());
   return *loops_.back();
+}
+
+void SimWorld::block_until(TimePoint time) {
+  if (running_ != nullptr && running_ != environment_) running_->busy_until_ = std::max(running_->busy_until_, time);
 }
 
 bool SimWorld::step() { return run_one_ready() || (advance(TimePoint::max()) && run_one_ready()); }
@@ -105,6 +111,7 @@ bool SimWorld::run_one_ready() {
     ++tasks_run_;
     fingerprint_ = mix(mix(fingerprint_, static_cast<std::uint64_t>(now_.time_since_epoch().count())), loop->number_);
     running_ = loop;
+    loop->busy_until_ = now_ + loop->task_time_;
     ready.task();
     ready.task = nullptr;  // what it owns is destroyed while its loop still counts as running
     running_ = nullptr;
@@ -136,6 +143,7 @@ bool SimWorld::advance(TimePoint limit) {
   TimePoint next = TimePoint::max();
   for (SimLoop* loop : live_) {
     if (const auto due = loop->timers_.next_due()) next = std::min(next, *due);
+    if (loop->busy_until_ > now_ && !loop->ready_.empty()) next = std::min(next, loop->busy_until_);
   }
   if (next == TimePoint::max() || next > limit) return false;
   now_ = std::max(now_, next);

@@ -13,6 +13,7 @@
 //
 // Faults: stop() is a crash (nothing queued on that loop runs any more, later posts are dropped; make a new loop for
 // the restarted node), pause()/resume() a process that is suspended while time goes on for everyone else.
+// set_task_time() gives a loop's processor a capacity.
 //
 // How it fails: more than kMaxTasksAtOneInstant tasks at one virtual instant count as a livelock (WALRUS_ASSERT).
 // One thread for the world and all that belongs to it.
@@ -53,6 +54,9 @@ class SimLoop final : public Loop {
   void resume() { paused_ = false; }
   bool paused() const { return paused_; }
 
+  /// Each task keeps the loop busy for this long. By default tasks take no time.
+  void set_task_time(Duration time) { task_time_ = time; }
+
   /// What now() adds to the world's time. Nodes have different clocks; the loops of one node share theirs.
   void set_clock_offset(Duration offset) { clock_offset_ = offset; }
   Duration clock_offset() const { return clock_offset_; }
@@ -67,7 +71,7 @@ class SimLoop final : public Loop {
     std::shared_ptr<bool> armed;  ///< of a timer's call; null for a posted task
     Task task;
   };
-  bool runnable() const { return !paused_ && !ready_.empty(); }
+  bool runnable() const;
 
   SimWorld& world_;
   const std::string name_;
@@ -76,6 +80,8 @@ class SimLoop final : public Loop {
   std::deque<Ready> ready_;
   TimerHeap timers_;  ///< due times are the world's
   Duration clock_offset_{0};
+  Duration task_time_{0};
+  TimePoint busy_until_{};  ///< in the world's time
   bool stopped_ = false;
   bool paused_ = false;
 };
@@ -106,6 +112,9 @@ class SimWorld {
 
   /// Called after each task, with the loop that ran it: it may inspect everything, but must change nothing.
   void set_observer(std::function<void(const SimLoop&)> observer) { observer_ = std::move(observer); }
+
+  /// The running task has made a blocking call: its loop runs no other task before `time`.
+  void block_until(TimePoint time);
 
   /// Runs one task, advancing time to the next timer if none is ready; false when there is neither.
   bool step();
