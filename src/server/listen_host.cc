@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include <array>
+#include <map>
 #include <optional>
 #include <strings.h>
 #include <unistd.h>
@@ -22,8 +23,12 @@ std::optional<boost::asio::ip::address> parse_address(const std::string& text) {
   return error ? std::nullopt : std::optional(address);
 }
 
+/// Once in the life of the process, since a name server that hangs delays the start by each lookup.
 std::vector<std::string> look_up(const std::string& name) {
-  std::vector<std::string> addresses;
+  static std::map<std::string, std::vector<std::string>> known;
+  const auto [entry, is_new] = known.try_emplace(name);
+  std::vector<std::string>& addresses = entry->second;
+  if (!is_new) return addresses;
   for (const auto& endpoint : net::NameLookup::ask_system(name, 0).value_or(net::NameLookup::Endpoints())) {
     addresses.push_back(endpoint.address().to_string());
   }

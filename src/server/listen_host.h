@@ -2,7 +2,7 @@
 // name has the address 127.0.1.1 (/etc/hosts), which other machines cannot reach: then the node listens on all
 // addresses, and tells others the name. Any other name with a loopback address is used as it is, with a warning.
 //
-// Blocks while names are looked up. Any thread.
+// Blocks while names are looked up. Main thread only.
 #pragma once
 
 #include <functional>

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "node/node_table.h"
 #include "server/copy_guard.h"
+#include "server/listen_addresses.h"
 #include "server/node_options.h"
 #include "server/process_limits.h"
 #include "server/server.h"
@@ -68,15 +69,20 @@ Status Server::lock_directory() {
 Status Server::bind_ports() {
   WALRUS_ASSIGN(security_, NodeSecurity::open(config_));
   security_->start_providers(disk_);
-  WALRUS_ASSIGN(peer_port_, net::TcpAcceptor::open(loop_.context(), config_.raft_host, config_.raft_port));
+  ListenAddresses addresses(disk_, config_.node_directory(), system_names());
+  WALRUS_ASSIGN(peer_port_,
+                net::TcpAcceptor::open(loop_.context(), addresses.host_to_bind(config_.raft_host), config_.raft_port));
   WALRUS_ASSIGN(client_port_,
-                net::TcpAcceptor::bind(loop_.context(), config_.listening_client_host(), config_.client_port));
+                net::TcpAcceptor::bind(loop_.context(), addresses.host_to_bind(config_.listening_client_host()),
+                                       config_.client_port));
   if (config_.admin_port != 0) {
-    WALRUS_ASSIGN(admin_port_, net::TcpAcceptor::open(loop_.context(), config_.admin_host, config_.admin_port));
+    WALRUS_ASSIGN(admin_port_, net::TcpAcceptor::open(loop_.context(), addresses.host_to_bind(config_.admin_host),
+                                                      config_.admin_port));
   }
   WALRUS_ASSIGN(kafka_listeners_, kafka_listeners(config_));
   for (const KafkaListener& listener : kafka_listeners_) {
-    WALRUS_ASSIGN(auto acceptor, net::TcpAcceptor::bind(loop_.context(), listener.host, listener.port));
+    WALRUS_ASSIGN(auto acceptor,
+                  net::TcpAcceptor::bind(loop_.context(), addresses.host_to_bind(listener.host), listener.port));
     kafka_acceptors_.push_back(std::move(acceptor));
   }
   peer_address_ = config_.peer_address(peer_port_->port());

@@ -1,0 +1,41 @@
+#include "server/listen_addresses.h"
+
+#include <sstream>
+#include <utility>
+#include <vector>
+
+#include "base/checksummed_text.h"
+#include "base/ip_address.h"
+#include "base/log.h"
+#include "io/stored_file.h"
+
+namespace walrus::server {
+
+ListenAddresses::ListenAddresses(io::Disk& disk, const std::string& directory, NameLookup names)
+    : disk_(disk), path_(directory + "/listen_addresses"), names_(std::move(names)) {
+  const std::string file = io::read_stored_file(disk_, path_).value_or("");
+  std::istringstream lines{std::string(without_checksum(file).value_or(""))};
+  for (std::string name, address; lines >> name >> address;) addresses_[name] = address;
+}
+
+std::string ListenAddresses::host_to_bind(const std::string& host) {
+  if (canonical_address(host) || is_loopback(host)) return host;
+  const std::vector<std::string> found = names_.addresses(host);
+  if (!found.empty()) {
+    if (std::exchange(addresses_[host], found.front()) != found.front()) save();
+    return host;
+  }
+  const auto last = addresses_.find(host);
+  if (last == addresses_.end()) return host;
+  log::warn("the name {} cannot be looked up: listening on its last address, {}", host, last->second);
+  return last->second;
+}
+
+void ListenAddresses::save() {
+  std::string text;
+  for (const auto& [name, address] : addresses_) text.append(name).append(" ").append(address).append("\n");
+  const Status saved = disk_.replace_file(path_, with_checksum(text));
+  if (!saved) log::warn("{}: {}", path_, saved.error().message());
+}
+
+}  // namespace walrus::server
