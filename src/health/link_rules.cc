@@ -79,6 +79,7 @@ std::set<NodeId> check_links(const Answers& nodes, Findings& findings) {
         continue;
       }
       findings.push_back(broken_link(node->id, link, both_ways));
+      findings.back().advice += " Until then, stop no other node.";
       cut_off.insert({node->id, link.peer});
     }
   }

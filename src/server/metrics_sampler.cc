@@ -78,6 +78,12 @@ std::optional<stats::BackupFigures> backup_of(const ThreadContext& context, cons
   return backup;
 }
 
+/// Which failures the cluster survives then depends on links that the metadata does not name.
+bool has_bad_links_among_running_nodes(const metadata::View& view) {
+  return std::ranges::any_of(std::views::keys(view.nodes()),
+                             [&](NodeId node) { return view.is_up(node) && metadata::has_bad_links(view, node); });
+}
+
 }  // namespace
 
 void MetricsSampler::sample(std::move_only_function<void(stats::NodeMetrics)> done) {
@@ -97,8 +103,9 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
   if (view->version() == 0 && stored_partitions_ > 0) {
     health.unavailable = stored_partitions_;
     health.problems.add({ProblemKind::kUnwritable,
-                         "no Raft leader has confirmed the metadata since the node's start",
-                         "Start nodes until a majority of the voters is up.",
+                         "the node that was asked has reached no Raft leader since its start",
+                         "If a majority of the voters runs, write through those nodes, and mend the links of this one. "
+                         "Otherwise start nodes until it does.",
                          {.count = stored_partitions_}});
   }
   const node::NodeScrub& scrub = context_.node.scrub();
@@ -109,7 +116,8 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
   const metadata::NodeInfo* self = view->find_node(context_.config.node_id);
   const cleaner::SharedState& cleaners = context_.node.cleaners();
   std::optional<stats::BackupFigures> backup = backup_of(context_, *view, health, loop_.wall_ms());
-  const auto tolerance = raft.leader_id ? std::optional(health_.tolerance()) : std::nullopt;
+  const auto tolerance =
+      raft.leader_id && !has_bad_links_among_running_nodes(*view) ? std::optional(health_.tolerance()) : std::nullopt;
   stats::NodeMetrics metrics{
       .raft = std::move(raft),
       .cluster_id = context_.self.cluster_id,

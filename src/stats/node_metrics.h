@@ -43,7 +43,7 @@ struct NodeMetrics {
     std::int64_t interval_seconds = 0;
     bool follows_damage = false;  ///< as in node::NodeScrub
   } scrub = {};
-  std::optional<health::Tolerance> tolerance = {};  ///< nothing without a Raft leader
+  std::optional<health::Tolerance> tolerance = {};  ///< nothing without a Raft leader, or with bad links
   admin::OpenTransactions transactions = {};
   std::uint64_t disk_size_bytes = 0;
   std::uint64_t disk_growth_bytes_per_day = 0;

@@ -62,7 +62,8 @@ void add_read_problem(const View& view, const PartitionInfo& partition, const Se
   } else if (!segment.sealed() && std::ranges::all_of(segment.replicas, is_gone)) {
     problems.add(ProblemKind::kUnreadable, partition.name, "all disks with the open segment are lost", kRecoverAdvice);
   } else {
-    problems.add(ProblemKind::kUnreadable, partition.name, "no node that holds one of the segments is up",
+    problems.add(ProblemKind::kUnreadable, partition.name,
+                 "the nodes that hold one of the segments are down or cut off",
                  "Start the missing nodes, or mend their links.");
   }
 }
