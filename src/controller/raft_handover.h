@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 
 #include "controller/liveness.h"
@@ -17,7 +18,7 @@ class RaftHandover {
                                     io::TimePoint now);
 
  private:
-  std::size_t reached_ = 0;
+  std::size_t reached_ = SIZE_MAX;             // a link that a new leader lacks counts as just lost
   std::optional<io::TimePoint> lost_at_;       // when the leader last lost a link
   std::optional<io::TimePoint> better_since_;  // while a voter reaches more
 };
