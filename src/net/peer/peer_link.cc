@@ -114,11 +114,13 @@ void PeerLink::close(const std::string& why) {
   retry_at_ = io::TimePoint::max();
 }
 
-/// The kernel of a frozen process still acknowledges what it is sent, so nothing has to be sent again.
+/// The kernel of a frozen process still acknowledges what it is sent, so nothing has to be sent again. A TLS
+/// handshake looks the same when the large reply to its first message is lost, so it only confirms earlier evidence.
 io::LinkDiagnosis PeerLink::diagnose() {
   const io::TimePoint now = context_.loop.now();
   const Socket* const socket = connection_ ? &connection_->socket() : connecting_.get();
-  if (socket != nullptr && now - heard_at_ >= kStallShowsAfter && !socket->retransmits()) {
+  const bool is_telling = connection_ || now < stopped_until_;
+  if (socket != nullptr && is_telling && now - heard_at_ >= kStallShowsAfter && !socket->retransmits()) {
     stopped_until_ = now + kStoppedEvidenceLasts;
   }
   return {.process_has_stopped = now < stopped_until_, .cause = last_cause_};
