@@ -9,37 +9,33 @@ namespace walrus::raft {
 
 void SnapshotSender::send(NodeId to, Message whole) {
   log::info("raft: sending a snapshot up to entry {} ({} bytes) to node {}", whole.index, whole.data_size, to);
-  if (!transfers_->emplace(to, std::move(whole)).second) return;
-  send_part(transport_, transfers_, to);
+  const auto [transfer, is_new] = transfers_.try_emplace(to, std::make_shared<Transfer>(std::move(whole)));
+  if (is_new) send_parts(to, transfer->second);
 }
 
 void SnapshotSender::keep_only(std::uint64_t term) {
-  std::erase_if(*transfers_, [term](const auto& transfer) { return transfer.second.term != term; });
+  std::erase_if(transfers_, [term](const auto& transfer) { return transfer.second->whole.term != term; });
 }
 
-void SnapshotSender::send_part(io::Transport& transport, const std::shared_ptr<Transfers>& transfers, NodeId to) {
-  const Message& whole = transfers->at(to);
-  Message part = whole;
-  const std::size_t size = std::min<std::size_t>(limits::kRaftMessageBytes, whole.data_size - whole.data_offset);
-  part.data = whole.data.slice(whole.data_offset, size);
-  std::weak_ptr<Transfers> alive = transfers;
-  transport.call(to, encode_message(part), limits::kCallTimeout,
-                 [&transport, alive, to, size, term = whole.term](Result<io::Message> reply) {
-                   const auto current = alive.lock();
-                   if (!current) return;
-                   const auto transfer = current->find(to);
-                   if (transfer == current->end() || transfer->second.term != term) return;
-                   Message& sent = transfer->second;
-                   sent.data_offset += size;
-                   if (!reply) {
-                     log::info("raft: the snapshot for node {} did not arrive: {}", to, reply.error().message());
-                   }
-                   if (!reply || sent.data_offset >= sent.data_size) {
-                     current->erase(transfer);
-                   } else {
-                     send_part(transport, current, to);
-                   }
-                 });
+/// Sends at least one part, which is empty if the snapshot is.
+void SnapshotSender::send_parts(NodeId to, const std::shared_ptr<Transfer>& transfer) {
+  const auto on_reply = [this, to, weak = std::weak_ptr(transfer)](const Result<io::Message>& reply) {
+    const std::shared_ptr<Transfer> current = weak.lock();
+    if (!current) return;
+    --current->parts_in_flight;
+    if (!reply) log::info("raft: the snapshot for node {} did not arrive: {}", to, reply.error().message());
+    if (reply && current->whole.data_offset < current->whole.data_size) return send_parts(to, current);
+    if (!reply || current->parts_in_flight == 0) transfers_.erase(to);
+  };
+  Message& whole = transfer->whole;
+  do {
+    Message part = whole;
+    part.data =
+        whole.data.slice(whole.data_offset, std::min<std::size_t>(kPartBytes, whole.data_size - whole.data_offset));
+    whole.data_offset += part.data.size();
+    ++transfer->parts_in_flight;
+    transport_.call(to, encode_message(part), limits::kCallTimeout, on_reply);
+  } while (transfer->parts_in_flight < kPartsInFlight && whole.data_offset < whole.data_size);
 }
 
 Result<std::optional<Message>> SnapshotReceiver::add_part(Message part) {

@@ -33,6 +33,7 @@ MetadataCore::MetadataCore(io::Loop& loop, io::Transport& transport, MetadataSer
       feed_(loop),
       link_(std::make_shared<ServiceLink>(loop)),
       cluster_known_(options_.cluster_id.has_value()),
+      message_sender_(transport),
       snapshot_sender_(transport) {
   link_->target = this;
   own_client_ = make_own_client(*this, feed_);
@@ -134,7 +135,7 @@ void MetadataCore::send(NodeId to, raft::Message message) {
   if (message.type == raft::Message::Type::kInstallSnapshot) {
     snapshot_sender_.send(to, std::move(message));
   } else {
-    transport_.send(to, raft::encode_message(message));
+    message_sender_.send(to, message);
   }
 }
 

@@ -23,6 +23,7 @@
 #include "metadata/service/service_link.h"
 #include "metadata/state/cluster_state.h"
 #include "raft/consensus.h"
+#include "raft/message_sender.h"
 #include "raft/snapshot_transfer.h"
 
 namespace walrus::metadata {
@@ -153,6 +154,7 @@ class MetadataCore final : public MetadataService, public raft::StateMachine, pu
   bool leaderless_ = false;     // there has been no leader for a while, and that was logged
   bool upkeep_due_ = false;     // set periodically, and when nodes, members or the level change
   bool cluster_known_ = false;  // the cluster id was given, or on_cluster_id was called
+  raft::MessageSender message_sender_;
   raft::SnapshotSender snapshot_sender_;
   raft::SnapshotReceiver snapshot_receiver_;
   std::unique_ptr<Joining> joining_;

@@ -59,8 +59,10 @@ void MetadataCore::on_raft(NodeId from, const io::Message& message, io::Reply& r
     if (whole && *whole) member_->receive(from, std::move(**whole));
     return;
   }
-  if (reply) {
-    reply(fail(ErrorCode::kNotLeader, "a later term has begun"));  // rejects a part of an old leader's snapshot
+  if (reply && decoded->type == raft::Message::Type::kInstallSnapshot) {
+    reply(fail(ErrorCode::kNotLeader, "a later term has begun"));
+  } else if (reply) {
+    reply(io::make_message(peer::RAFT_REPLY, peer::RaftReply()));
   }
   member_->receive(from, std::move(*decoded));
 }

@@ -4,7 +4,6 @@
 
 #include <utility>
 
-#include "base/limits.h"
 #include "io/message.h"
 #include "io/sim/sim_loop.h"
 #include "peer.pb.h"
@@ -14,7 +13,7 @@ namespace walrus::raft::test {
 namespace {
 
 Message snapshot_of_term(std::uint64_t term) {
-  const std::string data(2 * limits::kRaftMessageBytes + 8, 'x');
+  const std::string data(5 * SnapshotSender::kPartBytes + 8, 'x');
   return {.type = Message::Type::kInstallSnapshot,
           .from = RaftId(1),
           .to = RaftId(2),
@@ -54,8 +53,11 @@ TEST(SnapshotTransfer, EndsWithTheLeadershipThatBeganIt) {
   world.run_for(std::chrono::seconds(1));
   network.release_replies();
   world.run_for(std::chrono::seconds(1));
-  constexpr std::uint64_t kPart = limits::kRaftMessageBytes;
-  EXPECT_EQ(parts, (std::vector<Part>{{1, 0}, {2, 0}, {2, kPart}, {2, 2 * kPart}}));
+  std::vector<Part> expected;
+  for (std::uint64_t i = 0; i < SnapshotSender::kPartsInFlight; ++i)
+    expected.emplace_back(1, i * SnapshotSender::kPartBytes);
+  for (std::uint64_t i = 0; i < 6; ++i) expected.emplace_back(2, i * SnapshotSender::kPartBytes);
+  EXPECT_EQ(parts, expected);
   EXPECT_FALSE(snapshots.sending(NodeId(2)));
 }
 
