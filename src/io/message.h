@@ -18,6 +18,12 @@ Message make_message(std::uint16_t type, const Header& header, SharedBytes body 
   return message;
 }
 
+/// For a small message that must not wait behind records.
+inline Message urgent(Message message) {
+  message.is_urgent = true;
+  return message;
+}
+
 /// Parses the header of a message that must be of kind `type`; kCorrupt otherwise or when it does not parse.
 template <class Header>
 Status parse_header_into(const Message& message, std::uint16_t type, Header& header) {

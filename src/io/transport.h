@@ -2,7 +2,8 @@
 // connection to the same-numbered channel of each other node. Production: net/peer/peer_transport.h over TCP.
 // Simulation: io/sim/sim_network.h.
 //
-// Guarantees: messages to one node on one channel arrive in the order of sending, each at most once. Nothing is resent.
+// Guarantees: messages to one node on one channel arrive in the order of sending, each at most once, except that urgent
+// messages overtake others that wait for a full link. Nothing is resent.
 // A one-way message can be lost, with its connection or because the queue to that node was full. Calls (request and
 // reply) tell the two failures apart:
 //   kUnavailable     surely not executed: it was never put on a connection, or the queue to that node was full
@@ -32,6 +33,7 @@ struct Channel {
 /// `header` is a serialized protobuf message (protocol/peer.proto) whose kind is `type`; `body` is opaque bytes.
 struct Message {
   std::uint16_t type = 0;
+  bool is_urgent = false;  ///< for the sender's queue; it is not transmitted
   std::string header;
   SharedBytes body;
   /// For a received call: expires with the connection that would carry the reply. Nullopt if the
@@ -80,6 +82,8 @@ class Transport {
 
   /// True while a connection to `node` is open and has completed its hello.
   virtual bool connected(NodeId node) const = 0;
+  /// Messages to `node` wait for the link, and it has carried some of their bytes within limits::kQuorumTimeout.
+  virtual bool is_backlogged(NodeId /*node*/) { return false; }
   /// For a node that has left messages unanswered for a second. Call it several times a second.
   virtual LinkDiagnosis diagnose(NodeId /*node*/) { return {}; }
 };

@@ -148,6 +148,8 @@ void Socket::discard_input(std::span<char> buffer) {
   }
 }
 
+void Socket::limit_unsent(int bytes) { set_option(descriptor_, IPPROTO_TCP, TCP_NOTSENT_LOWAT, bytes); }
+
 void Socket::acknowledge_now() { set_option(descriptor_, IPPROTO_TCP, TCP_QUICKACK, 1); }
 
 bool Socket::has_unread_bytes() const {

@@ -59,6 +59,7 @@ class Socket {
   /// Enables TLS. On the client's side, `host` is the name or address that the server's certificate must have.
   void secure(const security::TlsContext& context, const std::string& host = {});
   bool secured() const { return tls_ != nullptr; }
+  bool is_in_handshake() const { return tls_ && !tls_->established(); }
   /// `done` runs once, with kNotAllowed when a certificate is at fault, else kUnavailable. It keeps the socket alive.
   void shake_hands(std::function<void(Status)> done);
   /// The identity in the other side's certificate; empty without one.
@@ -105,6 +106,8 @@ class Socket {
   bool awaiting_readable() const { return awaiting_readable_; }
   bool awaiting_writable() const { return awaiting_writable_; }
 
+  /// The socket takes no more while this many of its bytes have not been sent once.
+  void limit_unsent(int bytes);
   /// Has the kernel acknowledge now what it received, see docs/reference/text-protocol.md.
   void acknowledge_now();
   /// Bytes that have come and were not read.

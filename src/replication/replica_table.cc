@@ -110,7 +110,7 @@ void ReplicaTable::fence_message(const io::Message& message, io::Reply reply) {
           header.set_suspect(response->suspect);
           header.set_restarted(response->restarted);
           header.set_waits(response->waits);
-          reply(io::make_message(peer::FENCE_REPLY, header));
+          reply(io::urgent(io::make_message(peer::FENCE_REPLY, header)));
         });
 }
 

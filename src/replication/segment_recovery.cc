@@ -190,7 +190,7 @@ void SegmentRecovery::send_fence(NodeId node, FenceDone done) {
   request.set_base(options_.base.value());
   request.set_epoch(options_.seal_epoch.value());
   request.set_version(options_.version);
-  transport_.call(node, io::make_message(peer::FENCE, request), limits::kQuorumTimeout,
+  transport_.call(node, io::urgent(io::make_message(peer::FENCE, request)), limits::kQuorumTimeout,
                   [done = std::move(done)](Result<io::Message> reply) mutable {
                     if (!reply) return done(fail(reply.error()));
                     const auto header = io::parse_header<peer::FenceReply>(*reply, peer::FENCE_REPLY);

@@ -36,6 +36,7 @@ class NewerTransport final : public io::Transport {
     transport_->call_address(host_port, with_unknown_field(std::move(message)), timeout, std::move(reply));
   }
   bool connected(NodeId node) const override { return transport_->connected(node); }
+  bool is_backlogged(NodeId node) override { return transport_->is_backlogged(node); }
   io::LinkDiagnosis diagnose(NodeId node) override { return transport_->diagnose(node); }
 
  private:

@@ -88,10 +88,11 @@ void LinkWatch::judge(NodeId peer, Link& link) {
 void LinkWatch::probe(NodeId peer, bool with_large) {
   for (const bool is_large : {false, true}) {
     if (is_large && !with_large) return;
-    parts_.transport.call(peer, {.type = peer::ROUND_TRIP, .body = is_large ? padding() : SharedBytes()}, kProbeTimeout,
-                          guard_.wrap([this, peer, is_large, sent_at = ticked_at_](const Result<io::Message>& reply) {
-                            on_reply(peer, is_large, sent_at, reply);
-                          }));
+    parts_.transport.call(
+        peer, {.type = peer::ROUND_TRIP, .is_urgent = true, .body = is_large ? padding() : SharedBytes()},
+        kProbeTimeout, guard_.wrap([this, peer, is_large, sent_at = ticked_at_](const Result<io::Message>& reply) {
+          on_reply(peer, is_large, sent_at, reply);
+        }));
   }
 }
 
@@ -125,7 +126,7 @@ io::Message LinkWatch::answer(NodeId from, const io::Message& probe) {
   reply.set_peer_has_leader(std::ranges::any_of(links_, [&](const auto& link) {
     return link.first != from && link.second.is_fresh(now) && link.second.last_answer().has_leader;
   }));
-  return io::make_message(peer::ROUND_TRIP, reply);
+  return io::urgent(io::make_message(peer::ROUND_TRIP, reply));
 }
 
 void LinkWatch::note_corrupt_frame(NodeId from) {

@@ -40,16 +40,21 @@ bool SimConnection::send(SideName from, SimFrame frame) {
     propagate(from, std::move(frame));
     return true;
   }
-  pipe.unsent.push_back(std::move(frame));
+  const bool overtakes = frame.is_urgent() && !pipe.unsent.empty();
+  const auto place =
+      overtakes ? std::find_if_not(pipe.unsent.begin() + 1, pipe.unsent.end(), std::mem_fn(&SimFrame::is_urgent))
+                : pipe.unsent.end();
+  pipe.unsent.insert(place, std::move(frame));
   if (pipe.unsent.size() == 1) transmit(from, 0);
   return true;
 }
 
-/// Sends the next burst of the first unsent frame, at this connection's share of the link.
+/// Sends the next burst of the first unsent frame, at this connection's share of its node's bandwidth.
 void SimConnection::transmit(SideName from, std::size_t sent_bytes) {
   constexpr std::size_t kBurstBytes = 16 * limits::kKiB;
   Pipe& pipe = pipes_[from];
-  const auto& senders = network_.link(sides_[from].node, sides_[other(from)].node).senders;
+  std::shared_ptr<int>& senders = network_.senders_[sides_[from].node];
+  if (!senders) senders = std::make_shared<int>();
   const std::size_t bytes = std::min(kBurstBytes, pipe.unsent.front().size() - sent_bytes);
   const std::uint64_t rate = network_.bytes_per_second_;
   const Duration time = rate == 0 ? Duration(0) : Duration(bytes * std::nano::den / rate) * senders.use_count();

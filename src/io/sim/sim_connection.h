@@ -25,6 +25,7 @@ struct SimFrame {
   std::uint64_t call_id;
   Result<Message> content;  ///< an Error only in a reply
 
+  bool is_urgent() const { return content && content->is_urgent; }
   std::size_t size() const { return content ? content->header.size() + content->body.size() : 0; }
 };
 
@@ -52,6 +53,7 @@ class SimConnection : public std::enable_shared_from_this<SimConnection> {
   void resume(NodeId from, NodeId to);
 
   NodeId caller() const { return sides_[kCaller].node; }
+  bool has_unsent(SideName from) const { return !pipes_[from].unsent.empty(); }
   bool broken() const { return broken_; }
   bool joins(NodeId a, NodeId b) const;
 

@@ -12,7 +12,6 @@
 //           flight arrive late; else the connections between the two nodes break
 //   block   as a firewall: like a cut, but only for the connections that one node opens to the other
 //   size    a larger message never arrives, and neither does what follows it on its connection, as with a wrong MTU
-//   bandwidth  the connections of a link share it equally, and messages queue in each of them
 //   late    a side of a broken connection hears of it only after a while, and what was in flight to it arrives until
 //           then. The other side may have sent on a new connection before, so messages overtake each other
 //   replay  a message that has arrived comes once more after a while, as if its sender had sent it again; a response to
@@ -58,7 +57,7 @@ class SimNetwork {
   /// For all links, present and future.
   void set_delays(Duration low, Duration high);
   void set_loss(double probability);
-  /// Of each direction of each link; 0: no limit.
+  /// What each node can send; 0: no limit. Its connections share that equally, and messages queue in each of them.
   void set_bandwidth(std::uint64_t bytes_per_second) { bytes_per_second_ = bytes_per_second; }
   /// For one direction of one link.
   void set_delays(NodeId from, NodeId to, Duration low, Duration high);
@@ -117,7 +116,6 @@ class SimNetwork {
     bool blocked = false;
     std::size_t max_bytes = SIZE_MAX;
     Timer silence;
-    std::shared_ptr<const void> senders = std::make_shared<int>();  ///< each connection that transmits has a copy
   };
   using Pair = std::pair<NodeId, NodeId>;
 
@@ -144,6 +142,7 @@ class SimNetwork {
   std::set<NodeId> nodes_;
   std::vector<std::weak_ptr<SimConnection>> connections_;
   std::uint64_t bytes_per_second_ = 0;
+  std::map<NodeId, std::shared_ptr<int>> senders_;  ///< each connection that transmits has a copy
   double late_ = 0;
   Duration latest_{0};
   double replays_ = 0;

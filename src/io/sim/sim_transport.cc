@@ -215,6 +215,11 @@ bool SimTransport::connected(NodeId node) const {
   return found != links_.end() && found->second->connected();
 }
 
+bool SimTransport::is_backlogged(NodeId node) {
+  const auto found = links_.find(node);
+  return found != links_.end() && found->second->has_unsent() && !network_.is_cut(node_, node);
+}
+
 LinkDiagnosis SimTransport::diagnose(NodeId node) {
   if (network_.is_cut(node_, node) || network_.is_cut(node, node_) || network_.is_blocked(node_, node)) return {};
   const SimTransport* const other = network_.find(node, channel_);

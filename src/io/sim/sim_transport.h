@@ -30,6 +30,7 @@ class SimPeerLink : public std::enable_shared_from_this<SimPeerLink> {
   void give_up(const std::string& why);
   void close(const std::string& why);
   bool connected() const { return connection_ != nullptr; }
+  bool has_unsent() const { return connected() && connection_->has_unsent(SimConnection::kCaller); }
 
  private:
   struct Call {
@@ -77,6 +78,7 @@ class SimTransport final : public Transport {
   void call(NodeId to, Message message, Duration timeout, Reply reply) override;
   void call_address(const std::string& host_port, Message message, Duration timeout, Reply reply) override;
   bool connected(NodeId node) const override;
+  bool is_backlogged(NodeId node) override;
   LinkDiagnosis diagnose(NodeId node) override;
 
  private:

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <cstring>
+#include <functional>
+#include <iterator>
 #include <tuple>
 #include <utility>
 
@@ -19,6 +21,10 @@ using protocol::PeerFrameKind;
 namespace {
 
 constexpr int kPeerReadsPerTurn = 8;
+/// Urgent frames cannot overtake what the kernel has, so it gets no more than this beyond what it may send.
+constexpr int kMaxUnsentSocketBytes = 128 * limits::kKiB;
+/// Fewer bytes may be on their way on any link.
+constexpr std::uint64_t kMinBacklogBytes = 4 * limits::kKiB;
 }  // namespace
 
 PeerConnection::PeerConnection(io::AsioLoop& loop, std::shared_ptr<Socket> socket, PeerConnectionOptions options)
@@ -27,6 +33,7 @@ PeerConnection::PeerConnection(io::AsioLoop& loop, std::shared_ptr<Socket> socke
 void PeerConnection::start(Events events) {
   events_ = std::make_shared<const Events>(std::move(events));
   socket_->start();
+  socket_->limit_unsent(kMaxUnsentSocketBytes);
   arm_tick();
   await_readable();
 }
@@ -163,10 +170,28 @@ Status PeerConnection::send(PeerFrameKind kind, std::uint64_t call_id, io::Messa
   if (kind != PeerFrameKind::kReply && !has_capacity(size)) {
     return fail(ErrorCode::kOverloaded, "queue to the node is full");
   }
-  queue_.push_back({std::move(head), std::move(message.body), kind == PeerFrameKind::kCall ? call_id : 0});
+  Outgoing frame{std::move(head), std::move(message.body), kind == PeerFrameKind::kCall ? call_id : 0,
+                 message.is_urgent};
+  if (frame.is_urgent && socket_->awaiting_writable()) {
+    insert_urgent(std::move(frame));
+  } else {
+    queue_.push_back(std::move(frame));
+  }
   queued_bytes_ += size;
   schedule_write();
   return {};
+}
+
+/// Behind the frames that have begun to leave, and behind all other urgent ones.
+void PeerConnection::insert_urgent(Outgoing frame) {
+  auto place = queue_.begin();
+  for (std::size_t begun = front_sent_ + socket_->committed_bytes(); begun > 0 && place != queue_.end(); ++place) {
+    begun -= std::min(begun, place->size());
+  }
+  const auto last_urgent =
+      std::find_if(queue_.rbegin(), std::make_reverse_iterator(place), std::mem_fn(&Outgoing::is_urgent));
+  if (written_ < end_) end_ += frame.size();
+  queue_.insert(last_urgent.base(), std::move(frame));
 }
 
 void PeerConnection::schedule_write() {
@@ -242,6 +267,18 @@ void PeerConnection::note_progress() {
   frame_progress_ = 0;
 }
 
+std::uint64_t PeerConnection::measure_backlog() {
+  const std::uint64_t in_socket = std::min(static_cast<std::uint64_t>(socket_->unacknowledged()), written_);
+  if (written_ - in_socket > delivered_) delivers_since_ = measured_at_;
+  delivered_ = std::max(delivered_, written_ - in_socket);
+  measured_at_ = loop_.now();
+  return queued_bytes_ + in_socket;
+}
+
+bool PeerConnection::is_backlogged() {
+  return measure_backlog() >= kMinBacklogBytes && measured_at_ - delivers_since_ < limits::kQuorumTimeout;
+}
+
 void PeerConnection::tick() {
   // Counted in our own ticks, not in time: after a pause of this process the bytes that have arrived are read first.
   if (++silent_ticks_ * options_.ping_interval > options_.silence_limit) {
@@ -249,6 +286,7 @@ void PeerConnection::tick() {
                                                             : "a message from the other side does not end");
     return;
   }
+  measure_backlog();
   if (!std::exchange(sent_since_tick_, false) && queue_.empty()) {
     std::ignore = send(PeerFrameKind::kOneWay, 0, {.type = peer::PING});
   }

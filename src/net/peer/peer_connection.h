@@ -64,6 +64,8 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   bool reached_end();
   /// The queue is over half full: calls whose reply cannot be dropped must not begin.
   bool congested() const { return queued_bytes_ > options_.max_queued_bytes / 2; }
+  /// As io::Transport::is_backlogged().
+  bool is_backlogged();
   /// Ids of the calls of which no byte has left; for on_closed.
   std::vector<std::uint64_t> unsent_calls() const;
 
@@ -72,6 +74,7 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
     std::string head;
     SharedBytes body;
     std::uint64_t call_id = 0;  // 0 unless it is a call
+    bool is_urgent = false;
     std::size_t size() const { return head.size() + body.size(); }
   };
 
@@ -83,6 +86,7 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   Status take_frame(std::string_view whole, std::shared_ptr<const void> owner);
   void begin_large_frame(std::size_t size);
 
+  void insert_urgent(Outgoing frame);
   void schedule_write();
   void write();
   boost::system::error_code write_some();
@@ -91,6 +95,8 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   void arm_tick();
   void note_progress();
   void tick();
+  /// Returns the bytes that the other side's machine does not have yet.
+  std::uint64_t measure_backlog();
   void fail_with(ErrorCode code, std::string why);
 
   io::AsioLoop& loop_;
@@ -113,6 +119,10 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   std::size_t front_sent_ = 0;  // bytes of the first frame in the queue that have left
   std::vector<std::string_view> gather_;
   bool write_scheduled_ = false;
+
+  std::uint64_t delivered_ = 0;  // at measured_at_
+  io::TimePoint measured_at_{};
+  io::TimePoint delivers_since_{};  // the other side has received something after this time
 
   io::Timer tick_;
   bool sent_since_tick_ = false;

@@ -73,6 +73,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void close(const std::string& why);
 
   bool connected() const { return state_ == State::kReady; }
+  bool is_backlogged() { return connected() && connection_->is_backlogged(); }
   /// See io::Transport::diagnose().
   io::LinkDiagnosis diagnose();
 

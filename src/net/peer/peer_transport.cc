@@ -152,6 +152,11 @@ bool PeerTransport::connected(NodeId node) const {
   return found != links_.end() && found->second->connected();
 }
 
+bool PeerTransport::is_backlogged(NodeId node) {
+  const auto found = links_.find(node);
+  return found != links_.end() && found->second->is_backlogged();
+}
+
 io::LinkDiagnosis PeerTransport::diagnose(NodeId node) {
   const auto found = links_.find(node);
   return found != links_.end() ? found->second->diagnose() : io::LinkDiagnosis{.cause = "its address is not known"};

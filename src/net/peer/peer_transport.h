@@ -58,6 +58,7 @@ class PeerTransport final : public io::Transport {
   void call(NodeId to, io::Message message, io::Duration timeout, io::Reply reply) override;
   void call_address(const std::string& host_port, io::Message message, io::Duration timeout, io::Reply reply) override;
   bool connected(NodeId node) const override;
+  bool is_backlogged(NodeId node) override;
   io::LinkDiagnosis diagnose(NodeId node) override;
 
   void hang_up(NodeId node, const std::string& why) override;
