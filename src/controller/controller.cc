@@ -106,6 +106,7 @@ bool Controller::handle(NodeId from, const io::Message& message) {
   if (!heartbeat || heartbeat->version() == 0) return true;
   heard_at_ = loop_.now();
   if (is_unreachable(from)) return true;
+  lateness_[from] = std::chrono::milliseconds(heartbeat->lateness_ms());
   liveness_.heard(from, loop_.now(), known_degradation(heartbeat->trouble()), nodes_in(heartbeat->unheard()),
                   {nodes_in(heartbeat->unstable()), nodes_in(heartbeat->crashing()), heartbeat->reached()});
   return true;
@@ -113,6 +114,16 @@ bool Controller::handle(NodeId from, const io::Message& message) {
 
 bool Controller::is_unreachable(NodeId node) const {
   return links_ != nullptr && links_->contains(node) && links_->at(node).is_broken();
+}
+
+/// The median of the other nodes that are alive.
+io::Duration Controller::usual_lateness() const {
+  std::vector<io::Duration> all;
+  for (const auto& [node, lateness] : lateness_) {
+    if (liveness_.alive(node, loop_.now())) all.push_back(lateness);
+  }
+  std::ranges::sort(all);
+  return all.empty() ? io::Duration(0) : all[all.size() / 2];
 }
 
 void Controller::tick() {
@@ -131,7 +142,7 @@ void Controller::tick() {
   if (stood_still || was_alone || (elected && view->level() < metadata::kDegradationLevel)) liveness_.reset(now);
   if (stood_still || elected) departed_ = DepartedNodes(repair_grace_);
   leading_ = leads;
-  metadata::Degradation degradation = health_check_.evaluate(view->version());
+  metadata::Degradation degradation = health_check_.evaluate(view->version(), usual_lateness());
   if (degradation == metadata::Degradation::kDiskFailing && view->level() < metadata::kDiskLevel) {
     degradation = metadata::Degradation::kDiskSlow;  // the nearest that older nodes know
   }
@@ -162,6 +173,7 @@ void Controller::send_heartbeats(const metadata::View& view, std::optional<NodeI
   heartbeat.set_node_id(self_.value());
   heartbeat.set_version(view.version());
   heartbeat.set_trouble(static_cast<std::uint32_t>(degradation));
+  heartbeat.set_lateness_ms(static_cast<std::uint32_t>(health_check_.lateness() / std::chrono::milliseconds(1)));
   for (const NodeId node : links.unstable) heartbeat.add_unstable(node.value());
   for (const NodeId node : links.crashing) heartbeat.add_crashing(node.value());
   heartbeat.set_reached(static_cast<std::uint32_t>(links.reached));
@@ -171,7 +183,7 @@ void Controller::send_heartbeats(const metadata::View& view, std::optional<NodeI
   }
   for (const auto& [id, node] : view.nodes()) {
     const bool listens = id == leader || (to_all && node.state != metadata::NodeState::kRemoved);
-    if (listens && id != self_) transport_.send(id, io::make_message(peer::HEARTBEAT, heartbeat));
+    if (listens && id != self_) transport_.send(id, io::urgent(io::make_message(peer::HEARTBEAT, heartbeat)));
   }
 }
 

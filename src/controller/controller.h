@@ -77,6 +77,7 @@ class Controller {
 
  private:
   void follow_own_degradation(const metadata::View& view);
+  io::Duration usual_lateness() const;
   void tick();
   bool is_unreachable(NodeId node) const;
   void send_heartbeats(const metadata::View& view, std::optional<NodeId> leader, metadata::Degradation degradation,
@@ -117,6 +118,7 @@ class Controller {
   io::TimePoint last_tick_;
   TimeKeeper time_;
   HealthCheck health_check_;
+  std::map<NodeId, io::Duration> lateness_;  // HealthCheck::lateness() of the other nodes
   std::function<void(NodeId)> step_down_;
   NodeId asked_to_lead_;
   io::TimePoint asked_at_{};

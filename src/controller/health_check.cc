@@ -12,6 +12,8 @@ constexpr auto kProbeDelay = std::chrono::milliseconds(10);
 constexpr auto kLateProbe = std::chrono::milliseconds(40);
 /// One long pause is no sign of slowness.
 constexpr unsigned kMinLateProbes = 4;
+constexpr int kProbesOfAverage = 8;
+constexpr int kLaterThanOthers = 4;
 /// A loop that applies more commands than this between two checks is late because of its own work, as the loops of all
 /// other nodes are.
 constexpr std::uint64_t kBusyCommands = 50;
@@ -22,10 +24,11 @@ constexpr auto kPauseWithPlenty = std::chrono::seconds(1);
 
 }  // namespace
 
-Degradation HealthCheck::evaluate(std::uint64_t version) {
+Degradation HealthCheck::evaluate(std::uint64_t version, io::Duration usual_lateness) {
   const io::TimePoint now = loop_.now();
   if (version - std::exchange(version_, version) > kBusyCommands) late_probes_ = 0;
-  if (late_probes_ >= kMinLateProbes && now - late_since_ >= limits::kSlowAfter) note_symptom(Degradation::kStarved);
+  const bool stays_late = late_probes_ >= kMinLateProbes && now - late_since_ >= limits::kSlowAfter;
+  if (stays_late && lateness_ >= kLaterThanOthers * usual_lateness) note_symptom(Degradation::kStarved);
   if (disk_.lags && disk_.lags->exchange(false)) note_symptom(Degradation::kDiskSlow);
   if (disk_.fails != nullptr && disk_.fails->exchange(false)) note_symptom(Degradation::kDiskFailing);
   probe();
@@ -45,6 +48,7 @@ bool HealthCheck::is_full() {
 
 void HealthCheck::probe() {
   probe_ = loop_.after(kProbeDelay, [this, begun = loop_.now()] {
+    lateness_ += (loop_.now() - begun - kProbeDelay - lateness_) / kProbesOfAverage;
     if (loop_.now() - begun < kLateProbe) {
       late_probes_ = 0;
     } else if (late_probes_++ == 0) {

@@ -34,7 +34,10 @@ class HealthCheck {
   void watch(DiskSigns disk) { disk_ = std::move(disk); }
   void announce_stop() { stopping_ = true; }
   /// Call once in each limits::kHeartbeatInterval. `version` is the version of the metadata.
-  metadata::Degradation evaluate(std::uint64_t version);
+  /// `usual_lateness` is the lateness() of other nodes: load that makes all of them late is no fault of this one.
+  metadata::Degradation evaluate(std::uint64_t version, io::Duration usual_lateness = {});
+  /// How late this node's timers have fired on average in the last second.
+  io::Duration lateness() const { return lateness_; }
 
  private:
   bool is_full();
@@ -51,6 +54,7 @@ class HealthCheck {
   io::Timer probe_;
   unsigned late_probes_ = 0;  // in a row
   io::TimePoint late_since_{};
+  io::Duration lateness_{0};
   std::uint64_t version_ = 0;
 };
 
