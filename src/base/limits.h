@@ -34,9 +34,11 @@ inline constexpr std::size_t kMaxClientBytes = 256 * kMiB;  ///< request and rep
 /// Each connection may buffer this much, however much the other connections use.
 inline constexpr std::size_t kFairClientBytes = 64 * kKiB;
 inline constexpr std::size_t kClientReadBytes = 128 * kKiB;  ///< read buffer, one per shard
-inline constexpr std::size_t kMaxConnections = 16'384;       ///< default of --max-connections, per node
-inline constexpr auto kPartialFrameTimeout = 30s;            ///< a client silent this long in mid-frame is closed
-inline constexpr auto kStalledReplyTimeout = 60s;            ///< a client that reads nothing this long is closed
+/// A shard admits as many writes as it completes in this time; the others wait in their sockets.
+inline constexpr auto kWriteDelayTarget = 100ms;
+inline constexpr std::size_t kMaxConnections = 16'384;  ///< default of --max-connections, per node
+inline constexpr auto kPartialFrameTimeout = 30s;       ///< a client silent this long in mid-frame is closed
+inline constexpr auto kStalledReplyTimeout = 60s;       ///< a client that reads nothing this long is closed
 /// A connection whose other machine answers nothing is probed after kKeepAliveIdle, and closed after kVanishedAfter.
 inline constexpr auto kKeepAliveIdle = 60s;
 inline constexpr auto kKeepAliveInterval = 10s;
@@ -266,7 +268,10 @@ inline constexpr std::uint32_t kMaxReplicas = 7;          ///< of a segment
 inline constexpr std::uint32_t kReplicas = 3;             ///< default of --replication-factor
 inline constexpr auto kHeartbeatInterval = 100ms;
 inline constexpr auto kSuspectAfter = 1s;
-inline constexpr auto kQuorumTimeout = 1s;  ///< how long a leader waits for a quorum before it calls an outcome unknown
+/// How long a leader waits for a quorum that makes no progress, before it calls an outcome unknown.
+inline constexpr auto kQuorumTimeout = 1s;
+/// Replaces kQuorumTimeout while the replicas make progress with other records.
+inline constexpr auto kSlowQuorumTimeout = 30s;
 /// How long a follower may lag before the next segment is opened without it.
 inline constexpr auto kFollowerTimeout = 2s;
 /// A segment with too few replicas is rolled at this age, if there are nodes for more.

@@ -3,6 +3,9 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <utility>
+
+#include "base/text_encoding.h"
 
 namespace walrus {
 
@@ -17,8 +20,20 @@ void PartitionCount::add(const PartitionCount& more) {
   count += more.count - std::min<std::uint64_t>(more.count, more.names.size());
 }
 
+std::string Problem::full_cause() const {
+  constexpr std::size_t kNamedWriters = 3;
+  std::vector<std::pair<std::string, double>> heaviest(writers.begin(), writers.end());
+  std::ranges::sort(heaviest, std::greater(), &std::pair<std::string, double>::second);
+  std::string text = cause;
+  for (std::size_t i = 0; i < std::min(heaviest.size(), kNamedWriters); ++i) {
+    text += fmt::format("{} {}, {:.2f} MB/s", i == 0 ? ". The heaviest:" : ";", printable(heaviest[i].first),
+                        heaviest[i].second / 1e6);
+  }
+  return text;
+}
+
 std::string Problem::text() const {
-  if (partitions.count == 0) return cause;
+  if (partitions.count == 0) return full_cause();
   const bool one = partitions.count == 1;
   const std::string_view state = kind == ProblemKind::kUnwritable   ? "cannot be written to"
                                  : kind == ProblemKind::kUnreadable ? "cannot be read in full"
@@ -45,7 +60,9 @@ Problem& Problems::entry_for(ProblemKind kind, std::string_view cause, std::stri
 }
 
 void Problems::add(const Problem& problem) {
-  entry_for(problem.kind, problem.cause, problem.advice).partitions.add(problem.partitions);
+  Problem& entry = entry_for(problem.kind, problem.cause, problem.advice);
+  entry.partitions.add(problem.partitions);
+  for (const auto& [name, rate] : problem.writers) entry.writers[name] += rate;
 }
 
 void Problems::add(const Problems& more) {

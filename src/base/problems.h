@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,10 +27,11 @@ enum class ProblemKind : std::uint8_t {
   kDamagedFile,  ///< a file other than a segment's
   kRaftSuspended,
   kNotResponding,
+  kOverloaded,
 };
-inline constexpr std::array<std::string_view, 8> kProblemKindNames = {"unwritable",     "unreadable",    "bad_replica",
-                                                                      "disk_full",      "disk_failing",  "damaged_file",
-                                                                      "raft_suspended", "not_responding"};
+inline constexpr std::array<std::string_view, 9> kProblemKindNames = {
+    "unwritable",   "unreadable",     "bad_replica",    "disk_full", "disk_failing",
+    "damaged_file", "raft_suspended", "not_responding", "overloaded"};
 
 /// Any number of partitions, and the names of the first ones.
 struct PartitionCount {
@@ -47,7 +49,10 @@ struct Problem {
   std::string cause;   ///< begins in lower case; names no topic, since not every client may see those
   std::string advice;  ///< whole sentences
   PartitionCount partitions = {};
+  std::map<std::string, double> writers = {};  ///< of kOverloaded: the bytes a second of each client
 
+  /// The cause, followed by the heaviest writers.
+  std::string full_cause() const;
   /// Clients get errors.
   bool critical() const { return kind == ProblemKind::kUnwritable || kind == ProblemKind::kUnreadable; }
   /// "2 partitions cannot be written to (a, b): <cause>", or the cause alone.

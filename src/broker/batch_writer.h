@@ -35,13 +35,11 @@ class BatchWriter {
   };
   /// The offset of each batch's first record, in the order of the writes.
   using Done = std::move_only_function<void(std::vector<Result<Offset>>)>;
-  /// Expires when the client's connection is closed.
-  using Client = std::weak_ptr<const void>;
 
   BatchWriter(io::Loop& loop, const ShardDirectory& directory) : loop_(loop), directory_(directory) {}
 
   /// `done` runs after the call has returned. Throttled batches are dropped when `client` expires.
-  void write(std::vector<Write> writes, Done done, std::optional<Client> client = {});
+  void write(std::vector<Write> writes, Done done, std::optional<std::weak_ptr<const Client>> client = {});
 
  private:
   io::Loop& loop_;

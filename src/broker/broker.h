@@ -28,6 +28,7 @@
 #include "broker/requests.h"
 #include "broker/shard_directory.h"
 #include "cursors/cursor_flusher.h"
+#include "io/admission.h"
 #include "io/flow_set.h"
 #include "leader/peer_service.h"
 #include "leader/transaction_watch.h"
@@ -95,6 +96,8 @@ class Broker {
   /// The partitions whose open segment this node leads.
   const leader::LeaderTable& leaders() const { return leaders_; }
   /// This shard's replicas of segments that other nodes lead.
+  /// For the writes that this shard takes from clients, to any partition.
+  io::Admission& admission() { return admission_; }
   replication::ReplicaTable& replicas() { return replicas_; }
   producers::ShardProducers& producers() { return producers_; }
   sealed::SealedReader& sealed_reader() { return reader_; }
@@ -159,7 +162,9 @@ class Broker {
   leader::SealRequests seals_;
   PutBatchPool put_batches_;  // outlives the leaders, which fail their batches when destroyed
   Compressor compressor_{loop_, options_.helper};
+  io::Admission admission_{loop_, {.target = limits::kWriteDelayTarget, .max_bytes = limits::kMaxClientBytes}};
   replication::Bundler bundler_;
+  replication::FollowerWindows follower_windows_{admission_};
   leader::LeaderTable leaders_;
   leader::TransactionWatch transaction_watch_{loop_, metadata_, leaders_, std::bind_front(&Broker::leads, this)};
   replication::ReplicaTable replicas_;

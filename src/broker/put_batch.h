@@ -23,7 +23,7 @@ struct PutBatch {
   leader::AppendConditions conditions = {};
   std::vector<Waiter> waiters;                         ///< one for each record, or one for all; empty if `done` is set
   std::move_only_function<void(Result<Offset>)> done;  ///< of a finished batch
-  std::optional<std::weak_ptr<const void>> client;
+  std::optional<std::weak_ptr<const Client>> client;
   io::Duration timeout = {};
   io::TimePoint deadline = {};
   std::uint64_t number = 0;  ///< in the order of arrival at its queue
@@ -52,6 +52,13 @@ struct PutBatch {
         sink.on_appended(waiters[i].ticket, first);
       }
       if (i + 1 == waiters.size() || waiters[i + 1].sink != waiters[i].sink) sink.flush();
+    }
+  }
+  /// Tells its senders that it waits for a leader or a rate limit.
+  void report_delay() const {
+    if (const auto sender = client ? client->lock() : nullptr) sender->is_delayed = true;
+    for (std::size_t i = 0; i < waiters.size(); ++i) {
+      if (i == 0 || waiters[i].sink != waiters[i - 1].sink) waiters[i].sink->on_delayed();
     }
   }
   /// Nobody waits for the result any more.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 #include "producers/kafka_producer_ids.h"
@@ -112,7 +113,8 @@ bool PutQueue::may_send(const metadata::PartitionInfo& partition) {
 
 void PutQueue::pump() {
   // A local leader may respond before send() returns, which calls pump() again: the outer call continues anyway.
-  if (ready_.paused() || pumping_) return;
+  if (ready_.paused()) return report_delays();
+  if (pumping_) return;
   const metadata::PartitionPtr partition = partition_.find();
   if (!partition) return;
   follow_options(*partition);
@@ -145,7 +147,7 @@ void PutQueue::send_ready(const metadata::PartitionInfo& partition) {
       give_up(*ready_.take_first(), {ErrorCode::kDetached, "this node has bad links, and another leads the topic"});
       continue;
     }
-    if (throttle_.blocks()) return;
+    if (throttle_.blocks()) return report_delays();
     if (compresses(partition) && ready_.front()->number >= compressed_below_) compress_ahead(*partition.topic);
     if (const CompressionJob* const job = ready_.front()->compression.get()) {
       const std::optional<Status> outcome = job->outcome();
@@ -180,6 +182,17 @@ void PutQueue::drop_abandoned() {
     if (batch->done) give_up(*batch, {ErrorCode::kUnavailable, "its client is gone"});
   }
   check_abandoned_at_ = std::max(kFirstAbandonedCheck, 2 * ready_.size());
+}
+
+/// A short pause, as for a roll, is not reported: each such pause would admit all writes that wait in the sockets.
+void PutQueue::report_delays() {
+  if (!throttle_.pausing() && context_.loop.turn_time() < stored_at_ + limits::kQuorumTimeout) return;
+  if (open_batch_) open_batch_->report_delay();
+  for (const PutBatchPtr& batch : ready_ | std::views::reverse) {
+    if (batch->number < reported_below_) break;
+    batch->report_delay();
+  }
+  reported_below_ = next_number_;
 }
 
 bool PutQueue::waits_for_this_node() {
@@ -309,6 +322,8 @@ void PutQueue::send_refused_again() {
   ready_.put_back(std::exchange(refused_, {}));
   if (ended()) return drop_unsent(*ended());
   drop_expired();
+  reported_below_ = 0;
+  report_delays();
   if (has_unsent()) {
     ready_.retry_later();
   } else {

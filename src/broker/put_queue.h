@@ -65,6 +65,7 @@ class PutQueue : public PartitionQueue, public std::enable_shared_from_this<PutQ
   bool is_better_redirected(const PutBatch& refused, const metadata::PartitionInfo& partition) const;
   void follow_options(const metadata::PartitionInfo& partition);
   void drop_abandoned();
+  void report_delays();
   bool waits_for_this_node();
   static void give_up(PutBatch& batch, const Error& error);
   bool knows_producer(const PutBatch& batch) const;
@@ -86,7 +87,8 @@ class PutQueue : public PartitionQueue, public std::enable_shared_from_this<PutQ
   Epoch epoch_;                  // of the leader that the stream goes to
   bool pumping_ = false;
   bool waiting_for_wal_ = false;
-  io::TimePoint stored_at_;  // last success; for some time after it no request times out
+  std::uint64_t reported_below_ = 0;  // the senders of the batches below this number know of their delay
+  io::TimePoint stored_at_;           // last success; for some time after it no request times out
   WriteThrottle throttle_;
   static constexpr std::size_t kFirstAbandonedCheck = 64;
   std::size_t check_abandoned_at_ = kFirstAbandonedCheck;  // size of ready_ at which drop_abandoned() runs

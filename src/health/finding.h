@@ -56,6 +56,7 @@ inline constexpr auto kKinds = std::to_array<Kind>({
 
     {"no_failure_tolerated", Severity::kWarning},
     {"rack_failure_not_tolerated", Severity::kWarning},
+    {"overloaded", Severity::kWarning},
     {"link_unstable", Severity::kWarning},
     {"link_corrupts", Severity::kWarning},
     {"disk_nearly_full", Severity::kWarning},

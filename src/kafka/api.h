@@ -19,9 +19,11 @@
 #include "admin/topics.h"
 #include "base/counters.h"
 #include "base/limits.h"
+#include "broker/requests.h"
 #include "io/flow_set.h"
 #include "io/loop.h"
 #include "io/shard_directory.h"
+#include "io/slow_lane.h"
 #include "kafka/departed_nodes.h"
 #include "kafka/fetch_session.h"
 #include "kafka/produce_order.h"
@@ -58,7 +60,6 @@ class Coordinator;
 namespace walrus::kafka {
 
 class PartitionStates;
-class SlowLane;
 
 struct Options {
   std::string address;                       ///< advertised host:port of this node's first listener
@@ -92,7 +93,7 @@ struct Context {
   io::Loop& loop;
   metadata::MetadataClient& metadata;
   broker::BatchWriter& writer;
-  SlowLane& slow_lane;
+  io::SlowLane& slow_lane;
   broker::PartitionReader& reader;
   producers::KafkaProducerIds& producer_ids;
   transactions::Coordinator& transactions;
@@ -113,6 +114,8 @@ struct Context {
   std::shared_ptr<std::size_t> changes_in_flight = std::make_shared<std::size_t>(0);
   std::shared_ptr<SentAway> sent_away = std::make_shared<SentAway>();  ///< of the node
   const io::ShardDirectory<const Context>* shards = nullptr;           ///< of the node; may be null
+  /// For large Metadata responses. In `slow_lane`, a storm of them would delay writes.
+  std::unique_ptr<io::SlowLane> metadata_lane = std::make_unique<io::SlowLane>(loop);
   /// The requests in flight, other than Produce, Fetch and those below. Never null.
   std::unique_ptr<io::FlowSet> flows = std::make_unique<io::FlowSet>();
   /// JoinGroup and SyncGroup, which may wait for minutes. The coordinator's budget limits them. Never null.
@@ -132,7 +135,9 @@ struct Caller {
   /// The current limit on the size of a Fetch response.
   std::size_t max_reply_bytes = limits::kMaxReadBytes;
   /// Expires when the connection is closed.
-  std::weak_ptr<const void> connection;
+  std::weak_ptr<const broker::Client> connection;
+  /// The client has closed its side of the connection while this request waited to be admitted.
+  bool has_hung_up = false;
   const access::Authorizer* authorizer = nullptr;  ///< null: everything is allowed
   std::shared_ptr<access::Caller> user = {};
   std::shared_ptr<access::Login> login = {};

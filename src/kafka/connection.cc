@@ -205,7 +205,7 @@ bool Connection::take_request(std::string_view request) {
   }
   std::uint32_t response_bytes = header->key == kShareFetchKey ? limits::kReadBytes : limits::kMaxReadBytes;
   if (header->key == kFetchKey) response_bytes = session_.response_reservation().allowed_bytes();
-  if (!may_begin(header->key) ||
+  if (!may_begin(header->key) || (header->key == kProduceKey && !session_.admit_write(request.size())) ||
       (returns_records(header->key) && !session_.response_reservation().reserve(response_bytes))) {
     next_key_ = header->key;
     return false;
@@ -219,7 +219,8 @@ bool Connection::take_request(std::string_view request) {
   if (key_ != kFetchKey) session_.owe_outcome();
   bare_login_ = key_ == kSaslHandshakeKey && header->version == 0;
   const std::size_t charge = returns_records(key_) ? response_bytes : request.size() + limits::kWaitingReadBytes;
-  const std::uint64_t slot = session_.responses().open(charge);
+  const std::uint64_t slot = session_.responses().open_write(charge, key_ == kProduceKey ? request.size() : 0);
+  caller_.has_hung_up = key_ == kProduceKey && session_.has_hung_up_while_waiting();
   if (request.size() > limits::kMaxFrameBytes) session_.large_frame().on_request(slot);  // before it can complete
   handle_request_(
       caller_, *header, body,

@@ -22,6 +22,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/requests.h"
 #include "kafka/client_quota.h"
 #include "kafka/request.h"
 #include "kafka/stalled_producer_watch.h"
@@ -53,6 +54,7 @@ class Connection final : public net::ClientProtocol {
   std::size_t missing(std::string_view rest) const override;
   bool skipping() const override { return false; }
   bool may_resume() const override;
+  bool was_delayed() override { return open_ && open_->is_delayed.exchange(false); }
   void begin_taken() override {}
   void refuse(const Error&) override {}  // Kafka clients only see the connection close
   void on_closed() override;
@@ -66,7 +68,8 @@ class Connection final : public net::ClientProtocol {
   io::Duration throttle_after(std::size_t response_bytes);
   bool reserve_for_frame(std::size_t whole);
   bool may_begin(std::int16_t key) const;
-  /// False when the request must wait for earlier responses, or a Fetch for the response budget.
+  /// False when the request must wait for earlier responses, a Produce for its admission, or a Fetch for the
+  /// response budget.
   bool take_request(std::string_view request);
   /// After SaslHandshake v0, clients send raw SASL messages, each prefixed with its length.
   void take_bare_login_message(std::string_view message);
@@ -85,8 +88,8 @@ class Connection final : public net::ClientProtocol {
   StalledProducerWatch stalled_producer_;
   Caller caller_;
   ClientQuota quota_;
-  std::shared_ptr<const bool> open_ = std::make_shared<const bool>(true);  // gone with the connection
-  std::int16_t key_ = 0;                                                   // of the requests in flight
+  std::shared_ptr<const broker::Client> open_ = std::make_shared<const broker::Client>();  // gone with the connection
+  std::int16_t key_ = 0;                                                                   // of the requests in flight
   std::optional<std::int16_t> next_key_;  // of the request that waits for those, or for the response budget
 };
 

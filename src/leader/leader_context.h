@@ -14,6 +14,7 @@
 #include "metadata/metadata_client.h"
 #include "producers/partition_producers.h"
 #include "replication/bundles.h"
+#include "replication/follower_windows.h"
 #include "sealed/sealed_reader.h"
 #include "storage/shard_store.h"
 #include "transactions/change_proposer.h"
@@ -27,6 +28,7 @@ struct LeaderContext {
   metadata::MetadataClient& metadata;
   io::Transport& transport;
   replication::Bundler* bundler = nullptr;
+  replication::FollowerWindows* follower_windows = nullptr;
   sealed::SealedReader& reader;
   producers::ShardProducers& producers;
   transactions::ChangeProposer& transactions;

@@ -169,12 +169,24 @@ void PeerService::state(PartitionLeader& leader, const peer::State& request, io:
 void PeerService::fetch(const io::Message& message, io::Reply reply) {
   const auto request = io::parse_header<peer::Fetch>(message, peer::FETCH);
   if (!request) return reply(fail(request.error()));
-  const metadata::PartitionPtr partition = metadata_.view()->find_partition(PartitionId(request->topic_id()));
-  const metadata::SegmentInfo* segment = partition ? partition->find(SegmentId(request->segment_id())) : nullptr;
+  // Repair comes last: its records would compete with the writers' for the link.
+  const io::Duration pause = writes_.background_pause(request->background() ? request->max_bytes() : 0);
+  if (pause == io::Duration(0) || !paused_reads_.has_room()) return read(*request, std::move(reply));
+  paused_reads_.start(read_after(pause, *request, std::move(reply)));
+}
+
+io::Flow<> PeerService::read_after(io::Duration pause, peer::Fetch request, io::Reply reply) {
+  co_await io::delay(writes_.loop(), pause);
+  read(request, std::move(reply));
+}
+
+void PeerService::read(const peer::Fetch& request, io::Reply reply) {
+  const metadata::PartitionPtr partition = metadata_.view()->find_partition(PartitionId(request.topic_id()));
+  const metadata::SegmentInfo* segment = partition ? partition->find(SegmentId(request.segment_id())) : nullptr;
   if (segment == nullptr) return reply(fail(ErrorCode::kNotFound, "no such segment"));
-  const Offset from(request->from());
-  const std::size_t max_bytes = std::min<std::size_t>(request->max_bytes(), kMaxFetchBytes);
-  const io::DiskClass disk_class = request->background() ? io::DiskClass::kRepair : io::DiskClass::kReads;
+  const Offset from(request.from());
+  const std::size_t max_bytes = std::min<std::size_t>(request.max_bytes(), kMaxFetchBytes);
+  const io::DiskClass disk_class = request.background() ? io::DiskClass::kRepair : io::DiskClass::kReads;
   if (segment->sealed() && from >= segment->end) return reply(fail(ErrorCode::kNotLeader, "a later segment holds it"));
   if (segment->sealed()) {
     // A caller that takes the segment for open relies on these watermarks.
@@ -183,18 +195,18 @@ void PeerService::fetch(const io::Message& message, io::Reply reply) {
     const Watermarks marks{.high = segment->end,
                            .last_stable = std::min(segment->end, view->stable_base(*partition)),
                            .aborts_version = listed ? listed->aborts_version : 0};
-    if (marks.readable_end(isolation_of(*request)) < segment->end) {
+    if (marks.readable_end(isolation_of(request)) < segment->end) {
       return reply(fail(ErrorCode::kNotLeader, "a later leader knows the last stable offset"));
     }
     const auto make_message = [marks](const storage::Batches& read) { return batches_message(read, marks); };
     return reader_.read_local(partition->id, *segment, from, max_bytes,
                               replying<storage::Batches>(std::move(reply), make_message),
-                              {disk_class, request->uncached()});
+                              {disk_class, request.uncached()});
   }
   auto leader = leaders_.find(*partition);
   if (!leader) return reply(fail(leader.error()));
   (*leader)->reads().read(
-      from, max_bytes, isolation_of(*request),
+      from, max_bytes, isolation_of(request),
       replying<TailRead>(std::move(reply),
                          [](const TailRead& read) { return batches_message(read.batches, read.watermarks()); }),
       disk_class);

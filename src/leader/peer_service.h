@@ -8,6 +8,8 @@
 // that has not heard of its segment yet does not refuse. Loop thread only.
 #pragma once
 
+#include "io/admission.h"
+#include "io/flow_set.h"
 #include "io/transport.h"
 #include "leader/append_streams.h"
 #include "leader/leader_client.h"
@@ -23,13 +25,14 @@ class PeerService {
  public:
   PeerService(LeaderTable& leaders, replication::ReplicaTable& replicas, sealed::SealedReader& reader,
               producers::ShardProducers& producers, metadata::MetadataClient& metadata,
-              PartitionStateTexts& state_texts)
+              PartitionStateTexts& state_texts, const io::Admission& writes)
       : leaders_(leaders),
         replicas_(replicas),
         reader_(reader),
         producers_(producers),
         metadata_(metadata),
-        state_texts_(state_texts) {}
+        state_texts_(state_texts),
+        writes_(writes) {}
 
   /// How long a request waits for this node to catch up with its sender's metadata.
   static constexpr io::Duration kCatchUpTimeout = std::chrono::seconds(1);
@@ -46,6 +49,8 @@ class PeerService {
   void ask_leader(const io::Message& message, io::Reply& reply, auto ask);
   void state(PartitionLeader& leader, const peer::State& request, io::Reply reply);
   void fetch(const io::Message& message, io::Reply reply);
+  io::Flow<> read_after(io::Duration pause, peer::Fetch request, io::Reply reply);
+  void read(const peer::Fetch& request, io::Reply reply);
   void locate(const io::Message& message, io::Reply reply);
   void producers(const io::Message& message, io::Reply reply);
 
@@ -55,7 +60,9 @@ class PeerService {
   producers::ShardProducers& producers_;
   metadata::MetadataClient& metadata_;
   PartitionStateTexts& state_texts_;
+  const io::Admission& writes_;
   AppendStreams streams_{leaders_};
+  io::FlowSet paused_reads_;
 };
 
 }  // namespace walrus::leader

@@ -9,6 +9,7 @@
 
 #include "admin/topic_defaults.h"
 #include "broker/partition_reader.h"
+#include "io/admission.h"
 #include "leader/leader_client.h"
 #include "metadata/state/mirrors/mirrors.h"
 #include "mirror/network.h"
@@ -20,6 +21,7 @@ struct Context {
   metadata::MetadataClient& metadata;
   leader::LeaderClient& leaders;
   broker::PartitionReader& reader;
+  io::Admission& admission;
   Network& network;
   NodeId self;
   std::function<bool(std::string_view name)> owns;  ///< the partition, or the mirror, belongs to this shard

@@ -31,7 +31,8 @@ Fetcher::Fetcher(Context& context, const metadata::MirrorConfig& config, std::st
       reporter_(reporter),
       throttle_(std::move(throttle)),
       config_(config),
-      fetch_bytes_(kMaxFetchBytes) {
+      fetch_bytes_(kMaxFetchBytes),
+      sender_(std::make_shared<io::FlowSender>(context.admission, "a mirror")) {
   ++context_.fetchers;
 }
 
@@ -267,6 +268,9 @@ io::Flow<> Fetcher::append(Part& part) {
   for (ConvertedBatch& batch : part.batches) {
     const auto bytes = std::make_shared<std::string>(std::move(batch.bytes));
     for (int pauses = 0;; ++pauses) {
+      const std::size_t size = bytes->size();
+      if (!sender_->admit(size)) co_await sender_->admitted(size);
+      sender_->cancel(size);  // append_one() counts it, if it gets that far
       if (!part.is_current()) co_return;
       const Status appended = append_one(part.copy, batch, bytes);
       if (appended) break;
@@ -293,8 +297,11 @@ Status Fetcher::append_one(const CopyPtr& copy, const ConvertedBatch& batch,
   const auto at_once = std::make_shared<Status>();
   copy->bytes_in_flight += bytes->size();
   *context_.bytes_in_flight += bytes->size();
+  sender_->add(bytes->size());
   auto done = [weak = std::weak_ptr(copy), in_call = std::weak_ptr(at_once), in_flight = context_.bytes_in_flight,
-               size = bytes->size(), end = batch.end](const Result<Offset>& first) {
+               size = bytes->size(), end = batch.end, sender = std::weak_ptr(sender_),
+               begun = context_.loop.turn_time()](const Result<Offset>& first) {
+    if (const auto admitted = sender.lock()) admitted->finish(size, begun);
     *in_flight -= size;
     const CopyPtr alive = weak.lock();
     if (!alive) return;

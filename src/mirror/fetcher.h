@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "io/flow.h"
+#include "io/flow_sender.h"
 #include "mirror/context.h"
 #include "mirror/pacer.h"
 #include "mirror/reporter.h"
@@ -80,6 +81,7 @@ class Fetcher {
   std::vector<CopyPtr> copies_;  // by name
   SourcePartition last_served_;  // the next round begins after it
   std::size_t fetch_bytes_;
+  const std::shared_ptr<io::FlowSender> sender_;  // appends may complete after the fetcher is gone
   Pacer pacer_{context_.loop};
   io::RunningFlow running_;
 };

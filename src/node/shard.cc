@@ -54,6 +54,8 @@ Result<std::unique_ptr<Shard>> Shard::open(Node& node, std::uint32_t number, Env
   self->broker_.emplace(loop, *self->store_, metadata, transport, node.brokers_, std::move(leader));
   node.brokers_.shards.at(number) = {.loop = &loop, .service = &*self->broker_};
   node.shards_.shards.at(number) = {.loop = &loop, .service = self.get()};
+  self->overload_watch_.emplace(
+      OverloadWatch::Parts{loop, self->broker_->admission(), *self->store_, transport, metadata});
   self->open_background_work();
   self->open_text_side();
   self->open_kafka_side();
@@ -216,6 +218,7 @@ void Shard::open_mirrors() {
                                    .metadata = environment_.metadata,
                                    .leaders = broker_->tails().context().leader,
                                    .reader = broker_->partition_reader(),
+                                   .admission = broker_->admission(),
                                    .network = environment_.sources,
                                    .self = node_.id(),
                                    .owns = std::bind_front(&broker::Broker::owns, &*broker_),
@@ -236,6 +239,7 @@ void Shard::follow_cluster_size() {
 io::Flow<> Shard::survey(ProblemSurvey::Done done) {
   Problems problems;
   disk_watch_.report(problems);
+  overload_watch_->report(problems);
   scrubber_->report(problems);
   failover_->report(problems);
   for (std::size_t page = 0; broker_->check_accepting();) {

@@ -18,10 +18,11 @@
 #include "controller/disk_watch.h"
 #include "controller/failover.h"
 #include "controller/repair/scrubber.h"
+#include "io/slow_lane.h"
 #include "kafka/partition_states.h"
-#include "kafka/slow_lane.h"
 #include "mirror/shard_mirrors.h"
 #include "node/node.h"
+#include "node/overload_watch.h"
 #include "producers/kafka_producer_ids.h"
 #include "text/router.h"
 
@@ -83,6 +84,7 @@ class Shard {
   controller::DiskWatch disk_watch_;
   std::unique_ptr<storage::ShardStore> store_;
   std::optional<broker::Broker> broker_;
+  std::optional<OverloadWatch> overload_watch_;
   std::optional<controller::Failover> failover_;
   std::optional<controller::Repair> repair_;
   std::optional<controller::Scrubber> scrubber_;
@@ -92,7 +94,7 @@ class Shard {
   std::optional<mirror::ShardMirrors> mirrors_;
   std::optional<text::Router> router_;
   broker::BatchWriter writer_;
-  kafka::SlowLane slow_lane_;
+  io::SlowLane slow_lane_;
   producers::KafkaProducerIds producer_ids_;
   std::optional<consumer_groups::Coordinator> coordinator_;
   kafka::PartitionStates partition_states_;

@@ -15,11 +15,14 @@ namespace walrus::replication {
 
 namespace {
 
-constexpr std::size_t kWindowBytes = 4 * limits::kMiB;
 constexpr std::size_t kWindowMessages = 64;
 constexpr std::size_t kMessageBytes = limits::kMiB;
 constexpr io::Duration kFirstDelay = std::chrono::milliseconds(20);
 constexpr io::Duration kMaxLinkDelay = std::chrono::milliseconds(500);
+
+std::uint32_t microseconds_of(io::TimePoint time) {
+  return static_cast<std::uint32_t>(time.time_since_epoch() / std::chrono::microseconds(1));
+}
 
 peer::Replicate request_with(const LinkOptions& options, Offset high_watermark) {
   peer::Replicate request;
@@ -39,10 +42,11 @@ FollowerLink::FollowerLink(io::Loop& loop, io::Transport& transport, storage::Se
     : loop_(loop),
       transport_(transport),
       segment_(segment),
-      options_(options),
+      options_(std::move(options)),
+      window_(options_.window ? options_.window : std::make_shared<FollowerWindow>(loop)),
       events_(std::move(events)),
-      next_(options.base),
-      durable_end_(options.base),
+      next_(options_.base),
+      durable_end_(options_.base),
       delay_(kFirstDelay, kMaxLinkDelay) {}
 
 void FollowerLink::open() {
@@ -53,32 +57,48 @@ void FollowerLink::open() {
 
 void FollowerLink::stop() {
   mode_ = Mode::kStopped;
+  sender_.leave();
   timer_.cancel();
 }
 
 bool FollowerLink::may_send() const {
-  return mode_ == Mode::kStreaming && !reading_ && in_flight_ < kWindowMessages && in_flight_bytes_ < kWindowBytes;
+  return mode_ == Mode::kStreaming && !reading_ && in_flight_ < kWindowMessages && !sender_.is_waiting();
+}
+
+bool FollowerLink::makes_progress() const {
+  if (mode_ != Mode::kStreaming) return false;
+  return window_->acknowledged_at > loop_.now() - limits::kQuorumTimeout || transport_.is_backlogged(options_.follower);
 }
 
 void FollowerLink::appended(Offset first, const SharedBytes& batch) {
-  if (first == next_ && may_send()) return send({&batch, 1});
+  if (first == next_ && may_send() && sender_.admit(batch.size())) return send({&batch, 1});
+  if (first == next_ || unsent_bytes_ > 0) unsent_bytes_ += batch.size();
   pump();
 }
 
 void FollowerLink::pump() {
   while (may_send() && next_ < segment_.end()) {
+    // A message that filled the window would keep the other segments waiting.
+    const std::size_t max_bytes = std::min<std::size_t>(kMessageBytes, window_->admission.window().bytes() / 2);
+    const std::size_t expected = unsent_bytes_ > 0 ? std::min(unsent_bytes_, max_bytes) : max_bytes;
+    if (!sender_.admit(expected)) return;
     reading_ = true;
-    segment_.read(next_, segment_.end(), kMessageBytes, [self = shared_from_this()](Result<storage::Batches> batches) {
-      self->reading_ = false;
-      if (self->mode_ != Mode::kStreaming) return;
-      if (!batches || batches->empty()) {
-        log::error("replication to node {}: {}", self->options_.follower,
-                   batches ? "no batches at the end of what was sent" : batches.error().message());
-        return self->restart_stream();
-      }
-      self->send(*batches);
-      self->pump();
-    });
+    segment_.read(next_, segment_.end(), max_bytes,
+                  [self = shared_from_this(), expected](Result<storage::Batches> batches) {
+                    self->reading_ = false;
+                    self->sender_.cancel(expected);
+                    if (self->mode_ != Mode::kStreaming) return;
+                    if (!batches || batches->empty()) {
+                      log::error("replication to node {}: {}", self->options_.follower,
+                                 batches ? "no batches at the end of what was sent" : batches.error().message());
+                      return self->restart_stream();
+                    }
+                    const std::size_t bytes = total_size(*batches);
+                    self->sender_.add(bytes);
+                    self->unsent_bytes_ -= std::min(self->unsent_bytes_, bytes);
+                    self->send(*batches);
+                    self->pump();
+                  });
   }
 }
 
@@ -87,7 +107,7 @@ void FollowerLink::ask(std::move_only_function<void()> on_accepted) {
   request.set_question(true);
   request.set_first(segment_.end().value());
   transport_.call(
-      options_.follower, io::make_message(peer::REPLICATE, request), limits::kQuorumTimeout,
+      options_.follower, io::urgent(io::make_message(peer::REPLICATE, request)), limits::kQuorumTimeout,
       [self = shared_from_this(), on_accepted = std::move(on_accepted)](const Result<io::Message>& reply) mutable {
         if (!reply || self->mode_ == Mode::kStopped) return;
         const auto response = io::parse_header<peer::ReplicateReply>(*reply, peer::REPLICATE_REPLY);
@@ -110,9 +130,9 @@ void FollowerLink::send(std::span<const SharedBytes> batches) {
     bytes += batch.size();
   }
   ++in_flight_;
-  in_flight_bytes_ += bytes;
-  ReplicateDone done = [self = shared_from_this(), bytes](const Result<ReplicateResponse>& response) {
-    self->on_response(bytes, response);
+  const Sent sent{static_cast<std::uint32_t>(bytes), microseconds_of(loop_.turn_time())};
+  ReplicateDone done = [self = shared_from_this(), sent](const Result<ReplicateResponse>& response) {
+    self->on_response(sent, response);
   };
   if (Bundler* const bundler = options_.bundler) {
     if (acknowledged_ && bundler->takes(bytes)) {
@@ -124,9 +144,8 @@ void FollowerLink::send(std::span<const SharedBytes> batches) {
                   limits::kCallTimeout, decoding_reply(std::move(done)));
 }
 
-void FollowerLink::on_response(std::size_t bytes, const Result<ReplicateResponse>& response) {
+void FollowerLink::on_response(Sent sent, const Result<ReplicateResponse>& response) {
   --in_flight_;
-  in_flight_bytes_ -= bytes;
   if (mode_ == Mode::kStopped) return;
   if (response && response->verdict == ReplicateResponse::Verdict::kFenced) {
     stop();
@@ -134,6 +153,9 @@ void FollowerLink::on_response(std::size_t bytes, const Result<ReplicateResponse
   }
   acknowledged_ = response && response->verdict == ReplicateResponse::Verdict::kAck;
   if (acknowledged_) {
+    const io::TimePoint now = loop_.turn_time();
+    sender_.finish(sent.bytes, now - std::chrono::microseconds(microseconds_of(now) - sent.at_us));
+    if (sent.bytes > 0) window_->acknowledged_at = now;
     delay_.reset();
     replica_failed_ = false;
     if (response->durable_end > durable_end_) {
@@ -144,6 +166,8 @@ void FollowerLink::on_response(std::size_t bytes, const Result<ReplicateResponse
     if (mode_ == Mode::kDraining && in_flight_ == 0) restart_stream();
     return pump();
   }
+  sender_.cancel(sent.bytes);
+  unsent_bytes_ = 0;
   if (response && in_flight_ == 0) return continue_from(response->end, response->hash);
   const bool damaged = !response && response.error().code == ErrorCode::kCorrupt;
   replica_failed_ = damaged || (!response && response.error().code == ErrorCode::kPoisoned);

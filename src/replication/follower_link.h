@@ -1,8 +1,8 @@
 // The leader's stream to one follower of one segment: it sends every batch once, in order, as fast as the follower
 // accepts them.
 //
-// Happy path: after open() each call of appended() sends the new batches, up to a window of bytes; several messages may
-// be in flight. Each response contains the follower's durable end, which on_ack() gets.
+// Happy path: after open() each call of appended() sends the new batches, as the follower's window admits them; several
+// messages may be in flight. Each response contains the follower's durable end, which on_ack() gets.
 //
 // Failure: after a lost message or a gap the link sends nothing until all responses have come. Then it asks the
 // follower for its end and continues from there. If the follower does not respond, the link asks again, with a delay
@@ -19,6 +19,7 @@
 #include "base/retry_delay.h"
 #include "io/transport.h"
 #include "replication/bundles.h"
+#include "replication/follower_windows.h"
 #include "storage/segment.h"
 
 namespace walrus::replication {
@@ -28,8 +29,9 @@ struct LinkOptions {
   storage::SegmentKey key;
   Offset base;
   Epoch epoch;
-  std::uint64_t version = 0;   ///< of the metadata that names the segment's replicas
-  Bundler* bundler = nullptr;  ///< may be null; must live until stop()
+  std::uint64_t version = 0;                    ///< of the metadata that names the segment's replicas
+  Bundler* bundler = nullptr;                   ///< may be null; must live until stop()
+  std::shared_ptr<FollowerWindow> window = {};  ///< null: the link has a window of its own
 };
 
 class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
@@ -61,15 +63,32 @@ class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
 
   NodeId follower() const { return options_.follower; }
   Offset durable_end() const { return durable_end_; }
+  /// Nothing of this stream has failed, and the follower has stored records of some segment within
+  /// limits::kQuorumTimeout, or its link is still carrying them.
+  bool makes_progress() const;
   /// The follower's replica accepts no more batches: a write has failed, or its content differs.
   bool replica_failed() const { return replica_failed_; }
 
  private:
+  class Sender final : public io::Admission::Sender {
+   public:
+    explicit Sender(FollowerLink& link) : io::Admission::Sender(link.window_->admission), link_(link) {}
+
+   private:
+    void on_turn() override { link_.pump(); }
+    FollowerLink& link_;
+  };
+  /// Small enough to fit into a callback without an allocation.
+  struct Sent {
+    std::uint32_t bytes;
+    std::uint32_t at_us;  // wraps around
+  };
+
   bool may_send() const;
   void pump();
   /// Sends batches that begin at next_. Without batches the message asks for the follower's end.
   void send(std::span<const SharedBytes> batches);
-  void on_response(std::size_t bytes, const Result<ReplicateResponse>& response);
+  void on_response(Sent sent, const Result<ReplicateResponse>& response);
   void continue_from(Offset end, std::uint64_t hash);
   void restart_stream();
 
@@ -86,13 +105,15 @@ class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
   io::Transport& transport_;
   storage::Segment& segment_;
   const LinkOptions options_;
+  const std::shared_ptr<FollowerWindow> window_;
+  Sender sender_{*this};
   Events events_;
   Mode mode_ = Mode::kNotOpened;
   Offset next_;                  // first record not sent
   std::uint64_t next_hash_ = 0;  // hash of the content before next_
   Offset durable_end_;
-  std::size_t in_flight_ = 0;  // messages
-  std::size_t in_flight_bytes_ = 0;
+  std::size_t in_flight_ = 0;     // messages
+  std::size_t unsent_bytes_ = 0;  // appended since the link was last up to date; 0 if that is not known
   bool reading_ = false;
   // The last response was an ack, so the follower knows the partition and will not delay a bundle to learn of it.
   bool acknowledged_ = false;

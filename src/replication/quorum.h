@@ -24,6 +24,7 @@ class Quorum {
 
   /// The Q-th largest durable end: all records below it are durable on a quorum.
   Offset high_watermark() const { return high_watermark_; }
+  std::size_t size() const { return quorum_; }
   Offset durable_end(std::size_t replica) const { return durable_ends_[replica]; }
 
  private:

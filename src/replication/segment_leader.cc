@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/code_probe.h"
 #include "base/limits.h"
 #include "storage/record_batch.h"
 
@@ -53,7 +54,8 @@ void SegmentLeader::add_link(io::Loop& loop, io::Transport& transport, std::size
                             .base = segment_.base(),
                             .epoch = replicas_.epoch,
                             .version = replicas_.version,
-                            .bundler = replicas_.bundler};
+                            .bundler = replicas_.bundler,
+                            .window = replicas_.windows != nullptr ? replicas_.windows->of(node) : nullptr};
   links_.push_back(std::make_shared<FollowerLink>(
       loop, transport, segment_, options,
       FollowerLink::Events{.on_ack = [this, replica](Offset durable_end) { on_ack(replica, durable_end); },
@@ -139,10 +141,26 @@ void SegmentLeader::watch_quorum(io::Duration timeout) {
     if (waiting_.empty() || ended()) return;
     const io::Duration waited = loop_.now() - progress_;
     if (waited < limits::kQuorumTimeout) return watch_quorum(limits::kQuorumTimeout - waited);
+    if (waited < limits::kSlowQuorumTimeout && quorum_makes_progress()) {
+      code_probe<"a leader waits on for replicas that are slow">();
+      return watch_quorum(limits::kHeartbeatInterval);
+    }
     stalled_ = true;
     fail_waiting({ErrorCode::kOutcomeUnknown, "too few replicas of the segment answer"});
     if (moved_) moved_();
   });
+}
+
+/// A failover would only add work to replicas that are busy with other records.
+bool SegmentLeader::quorum_makes_progress() const {
+  const Offset awaited = waiting_.front().end;
+  const bool own_disk_works =
+      replicas_.store != nullptr && replicas_.store->written_at() > loop_.now() - limits::kQuorumTimeout;
+  if (!opened_) return own_disk_works;
+  const auto followers = std::ranges::count_if(
+      links_, [awaited](const auto& link) { return link->durable_end() >= awaited || link->makes_progress(); });
+  return std::cmp_greater_equal(followers + (own_disk_works || segment_.durable_end() >= awaited ? 1 : 0),
+                                quorum_.size());
 }
 
 void SegmentLeader::watch_followers() {

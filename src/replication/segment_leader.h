@@ -34,6 +34,7 @@
 #include "replication/follower_link.h"
 #include "replication/quorum.h"
 #include "storage/segment.h"
+#include "storage/shard_store.h"
 
 namespace walrus::replication {
 
@@ -45,10 +46,12 @@ class SegmentLeader {
     Epoch epoch;
     std::vector<NodeId> nodes;  ///< including this node
     NodeId self;
-    std::uint64_t version = 0;                  ///< of the metadata that names the replicas
-    DurationHistogram* commit_times = nullptr;  ///< gets the time from each append to its quorum; may be null
-    bool identical = false;                     ///< all replicas are known to have exactly the records of this one
-    Bundler* bundler = nullptr;                 ///< may be null
+    std::uint64_t version = 0;                   ///< of the metadata that names the replicas
+    DurationHistogram* commit_times = nullptr;   ///< gets the time from each append to its quorum; may be null
+    bool identical = false;                      ///< all replicas are known to have exactly the records of this one
+    Bundler* bundler = nullptr;                  ///< may be null
+    FollowerWindows* windows = nullptr;          ///< may be null
+    const storage::ShardStore* store = nullptr;  ///< of the segment; null: its disk is not known to make progress
   };
 
   /// `loop`, `transport` and `segment` outlive the leader, which alone appends to `segment`. Records that `segment` has
@@ -75,7 +78,7 @@ class SegmentLeader {
   bool fenced() const { return state_ == State::kFenced; }
   /// Nothing is acknowledged any more: the leader was fenced, or its own disk has failed.
   bool ended() const { return state_ >= State::kFailed; }
-  /// No quorum has responded for limits::kQuorumTimeout. Appends are refused until everything is committed.
+  /// No quorum has made progress for limits::kQuorumTimeout. Appends are refused until everything is committed.
   bool stalled() const { return stalled_; }
   /// This node has promised the epoch, so batches are sent and acknowledged.
   bool opened() const { return opened_; }
@@ -138,6 +141,7 @@ class SegmentLeader {
   void on_ack(std::size_t replica, Offset durable_end);
   void release_committed();
   void watch_quorum(io::Duration timeout);
+  bool quorum_makes_progress() const;
   void watch_followers();
   void watch_own_disk();
   void start_round();

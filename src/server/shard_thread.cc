@@ -73,6 +73,7 @@ void ShardThread::open_client_side(ThreadContext& context) {
                                                               .user_rates = &context.security.user_rates(),
                                                               .quota_usage = &context.security.quota_usage(),
                                                               .loop = &loop_,
+                                                              .admission = &shard_->broker().admission(),
                                                               .counters = shard_->counters()},
                                           context.connections);
   context.sessions.shards.at(shard_->number()) = {.loop = &loop_, .service = sessions_.get()};

@@ -88,7 +88,7 @@ Json problems_json(const Problems& problems) {
                     {"advice", problem.advice},
                     {"partition_count", problem.partitions.count},
                     {"partitions", problem.partitions.names},
-                    {"cause", problem.cause}});
+                    {"cause", problem.full_cause()}});
   }
   return list;
 }

@@ -185,6 +185,11 @@ class LocalShardStore final : public ShardStore, private WalListener {
     return flushing;
   }
 
+  bool is_disk_busy(io::Duration age) const override {
+    const io::TimePoint now = context_->loop.now();
+    return flusher_.is_awaited() || now - wal_.writing_since().value_or(now) >= age;
+  }
+  io::TimePoint written_at() const override { return wal_.written_at(); }
   std::optional<io::TimePoint> writing_since() const override { return wal_.writing_since(); }
 
   io::Flow<Status> check_wal() override { return check_live_wal(context_->loop, context_->disk, wal_, wal_queue_); }

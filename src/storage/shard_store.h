@@ -98,6 +98,10 @@ class ShardStore {
   virtual Status retry_writes() { return {}; }
   /// When the oldest write of the WAL that is in flight was started.
   virtual std::optional<io::TimePoint> writing_since() const { return std::nullopt; }
+  /// Appends wait for the disk: for a write of the WAL that is older than `age`, or for one of a segment's file.
+  virtual bool is_disk_busy(io::Duration /*age*/) const { return false; }
+  /// When a write of the WAL has last completed.
+  virtual io::TimePoint written_at() const { return io::TimePoint::min(); }
 
   /// Reads and checks the part of the WAL that a recovery would need. After damage (is_fault_of_file()) the WAL's files
   /// are replaced, and nothing is lost. The flow must end before close().

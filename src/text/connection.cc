@@ -148,16 +148,18 @@ bool Connection::take_request(std::string_view text) {
   if (user_.guarded() && refuse_unless_allowed(*request)) return true;
   if (session_.recent_topics().wants_sample()) note_topic(*request, session_.recent_topics());
   if (nulls_) ask_for_nulls(*request);
-  if (request->verb == Verb::kFetch && !may_fetch(*request)) {
+  const bool writes = protocol::is_write(request->verb);
+  if (writes ? !session_.admit_write(text.size()) : request->verb == Verb::kFetch && !may_fetch(*request)) {
     next_verb_ = request->verb;
     return false;
   }
   const bool moves_nothing = request->verb == Verb::kFetch ||
                              (request->verb == Verb::kRead && !request->get<protocol::GroupArguments>().advance);
   if (!moves_nothing) session_.owe_outcome();
-  const std::uint64_t slot = session_.responses().open(charge_of(*request, text.size()), moves_nothing);
+  const std::uint64_t slot = writes ? session_.responses().open_write(text.size(), text.size())
+                                    : session_.responses().open(charge_of(*request), moves_nothing);
   if (text.size() > limits::kMaxFrameBytes) session_.large_frame().on_request(slot);  // before it can complete
-  if (!protocol::is_write(request->verb) && may_wait(*request)) {
+  if (!writes && may_wait(*request)) {
     waiting_reads_[slot] = {request->verb, std::string(request->topic), std::string(request->name)};
     if (request->verb != Verb::kFetch) session_.responses().leave_untimed(slot);  // it waits without being parked
   }
@@ -260,8 +262,7 @@ void Connection::greet(const protocol::Hello& hello) {
   session_.schedule_turn();
 }
 
-std::size_t Connection::charge_of(const protocol::Request& request, std::size_t bytes) const {
-  if (protocol::is_write(request.verb)) return bytes;
+std::size_t Connection::charge_of(const protocol::Request& request) const {
   if (request.verb == Verb::kFetch) return request.get<protocol::FetchArguments>().bounds.bytes;
   // Each read gets at least one record, however large.
   const bool waits = request.verb == Verb::kRead && request.get<protocol::GroupArguments>().wait_ms > 0;

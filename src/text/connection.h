@@ -14,6 +14,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -45,6 +46,7 @@ class Connection final : public ReplySink, public net::ClientProtocol {
   std::size_t missing(std::string_view rest) const override { return decoder_.missing(rest); }
   bool skipping() const override { return decoder_.skipping(); }
   bool may_resume() const override { return !next_verb_ || may_begin(*next_verb_); }
+  bool was_delayed() override { return is_delayed_.exchange(false); }
   void begin_taken() override;
   void refuse(const Error& error) override;
   void on_closed() override { self_.reset(); }
@@ -52,6 +54,7 @@ class Connection final : public ReplySink, public net::ClientProtocol {
   void on_reply(std::uint64_t slot, const Reply& reply) override;
   void park(std::uint64_t slot) override;
   void flush() override;
+  void on_delayed() override { is_delayed_ = true; }
   bool ending() const override;
   bool gone() const override;
   admin::Call admin_call(metadata::MetadataClient& metadata) override;
@@ -67,7 +70,7 @@ class Connection final : public ReplySink, public net::ClientProtocol {
   /// False when the frame that `input` begins with is so large that it has to wait for budget.
   bool reserve_for_frame(std::string_view input);
 
-  /// False when the request has to wait for earlier replies.
+  /// False when the request has to wait for earlier replies, or a write for its admission.
   bool take_request(std::string_view text);
   bool may_begin(protocol::Verb verb) const;
   /// False when a FETCH must wait: for the response budget, or because its client does not read. May lower its byte
@@ -82,8 +85,8 @@ class Connection final : public ReplySink, public net::ClientProtocol {
   void send(std::uint64_t slot, const Reply& reply);
   /// HELLO: what this connection may send from now on.
   void greet(const protocol::Hello& hello);
-  /// The memory that the request may take: its own payload, or its reply, which will be about as long as the last.
-  std::size_t charge_of(const protocol::Request& request, std::size_t bytes) const;
+  /// The memory for the reply to a request other than a write. It will be about as long as the last.
+  std::size_t charge_of(const protocol::Request& request) const;
 
   net::SessionGroup& group_;
   net::ClientSession& session_;
@@ -98,6 +101,7 @@ class Connection final : public ReplySink, public net::ClientProtocol {
   std::size_t last_reply_bytes_ = 0;
   bool yields_ = false;  // after a login or a denied request: serve other clients first
   bool nulls_ = false;   // the client wants to know which values are null
+  std::atomic<bool> is_delayed_ = false;
   std::string producer_name_;
   std::string unescaped_name_;
 };

@@ -36,6 +36,7 @@ class CrossShardSink : public ReplySink, public std::enable_shared_from_this<Cro
     home_.post([origin = origin_, slot] { origin->park(slot); });
   }
 
+  void on_delayed() override { origin_->on_delayed(); }
   bool ending() const override { return origin_->ending(); }
   bool gone() const override { return origin_->gone(); }
 

@@ -12,10 +12,10 @@
 #include "broker/batch_writer.h"
 #include "consumer_groups/coordinator.h"
 #include "io/asio_loop.h"
+#include "io/slow_lane.h"
 #include "kafka/api.h"
 #include "kafka/connection.h"
 #include "kafka/partition_states.h"
-#include "kafka/slow_lane.h"
 #include "net/client/session_group.h"
 #include "producers/kafka_producer_ids.h"
 #include "storage/shard_store.h"
@@ -104,7 +104,7 @@ struct LoneNode::FrontEnds {
   const broker::ShardDirectory& directory;
   text::Router router{0, directory, text::MetricsSource{}};
   broker::BatchWriter writer{shard.loop, directory};
-  kafka::SlowLane slow_lane{shard.loop};
+  io::SlowLane slow_lane{shard.loop};
   producers::KafkaProducerIds producer_ids{shard.metadata};
   consumer_groups::Coordinator coordinator{shard.loop, shard.metadata, shard.transport, kSelf,
                                            [](std::string_view) { return true; }};
@@ -126,9 +126,11 @@ struct LoneNode::FrontEnds {
   };
   std::shared_ptr<net::ConnectionCount> connections = std::make_shared<net::ConnectionCount>();
   // No sweep: under valgrind, the work of each second would be shared by few requests.
-  net::SessionGroup sessions{shard.loop.real.context(),
-                             net::SessionOptions{.sweep_interval = std::chrono::hours(1), .loop = &shard.loop.real},
-                             connections};
+  net::SessionGroup sessions{
+      shard.loop.real.context(),
+      net::SessionOptions{
+          .sweep_interval = std::chrono::hours(1), .loop = &shard.loop.real, .admission = &shard.broker->admission()},
+      connections};
   tcp::acceptor acceptor{shard.loop.real.context(), tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0)};
 };
 

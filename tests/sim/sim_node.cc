@@ -65,7 +65,7 @@ node::Options SimNode::node_options() const {
                         .cleaner_map_bytes = limits::kKiB,
                         .cleaned_segment_bytes = 6 * limits::kKiB};
   options.kafka.address = kafka_address_of(options_.id);
-  if (options_.id.value() % 2 == 1) options.engine.wal_bypass_bytes = 100;  // so that runs cover both ways to write
+  if (bypasses_log(options_.id)) options.engine.wal_bypass_bytes = 100;
   if (options_.id.value() % 3 == 0) options.disk.bytes_per_second = 200'000'000;  // a slow disk uses the page cache
   return options;
 }

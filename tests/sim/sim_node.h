@@ -45,6 +45,8 @@ struct SimNodeOptions {
 
 std::string address_of(NodeId node);
 inline std::string kafka_address_of(NodeId node) { return address_of(node) + "1"; }
+/// Half of the nodes write all but the smallest batches past the write-ahead log, so that runs cover both ways.
+inline bool bypasses_log(NodeId node) { return node.value() % 2 == 1; }
 /// Where a node has its copy of a segment on its disk.
 std::string file_of(storage::SegmentKey segment);
 /// Where the files of a shard's write-ahead log are.
@@ -80,6 +82,7 @@ class SimNode {
   io::FlowSet& flows() { return *kafka().flows; }
   /// For Kafka's requests as bytes, on this node's loop. All connections belong to one shard.
   kafka::Context& kafka() { return shards_[0].parts->kafka(); }
+  io::Admission& admission() { return shards_[0].parts->broker().admission(); }
   /// This and intercept_proposals() apply to all shards; see FaultyMetadata.
   void freeze_view(io::Duration time) {
     for (const auto& shard : shards_) shard.metadata->freeze(time);

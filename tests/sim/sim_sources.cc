@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 class SimLink final : public mirror::Link {
  public:
   SimLink(io::Loop& loop, SimNode& to) : loop_(loop), node_(to), node_loop_(to.loop()) {
-    caller_->connection = caller_;
+    caller_->connection = connection_;
   }
 
   void exchange(std::string request, Done done) override {
@@ -48,6 +48,7 @@ class SimLink final : public mirror::Link {
   io::Loop& loop_;
   SimNode& node_;  // exists as long as its loop runs
   io::SimLoop& node_loop_;
+  const std::shared_ptr<const broker::Client> connection_ = std::make_shared<const broker::Client>();
   std::shared_ptr<kafka::Caller> caller_ =
       std::make_shared<kafka::Caller>(kafka::Caller{.user = std::make_shared<access::Caller>()});
   Done done_;

@@ -11,7 +11,7 @@
 
 #include "base/limits.h"
 #include "base/text_encoding.h"
-#include "broker/broker.h"
+#include "broker/write_in_turn.h"
 #include "cursors/dead_letter_origin.h"
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
@@ -61,7 +61,7 @@ class TopicWrite {
     if (batches_.empty()) co_return fail(ErrorCode::kInvalidArgument, "there is no record to write");
     Partitions targets;
     std::vector<broker::FinishedBatch> finished;
-    const auto alive = std::make_shared<char>();
+    const auto alive = std::make_shared<broker::Client>();
     for (auto& [chosen, batch] : batches_) {
       if (options.producer) batch.set_producer(*options.producer);
       const std::uint32_t records = batch.records();
@@ -79,8 +79,7 @@ class TopicWrite {
       finished[i].done = io::on_loop(exchange_.context.loop, done);
       exchange_.context.shards.post_to_owner(
           targets[i]->name, [partition = targets[i], batch = std::move(finished[i])](broker::Broker& broker) mutable {
-            broker.write(partition->name, std::move(batch));
-            broker.flush();
+            broker::write_in_turn(broker, partition->name, std::move(batch), "clients of the HTTP API");
           });
     });
     if (!offsets.front() && offsets.front().error().code == ErrorCode::kUnexpectedEnd) {

@@ -28,6 +28,9 @@ constexpr std::size_t kMaxTopicsCreated = 1'000;
 /// Max partitions in one DescribeTopicPartitions response, as in Kafka.
 constexpr std::int32_t kMaxPagePartitions = 2'000;
 
+/// A response with more partitions waits in the slow lane.
+constexpr std::size_t kMaxQuickPartitions = 500;
+
 /// Describes brokers and topics from one view.
 class Description {
  public:
@@ -162,6 +165,20 @@ MetadataResponse metadata_response(const Context& context, const Caller& caller,
   return response;
 }
 
+std::size_t count_partitions(const metadata::View& view, const AskedTopics& asked) {
+  if (asked.all || view.partition_count() <= kMaxQuickPartitions) return view.partition_count();
+  std::size_t partitions = 0;
+  for (const std::string_view name : asked.names) {
+    const metadata::TopicPtr topic = find_topic(view, name);
+    partitions += topic ? topic->partitions : 1;
+  }
+  for (const Uuid& id : asked.ids) {
+    const metadata::TopicPtr topic = find_topic(view, id);
+    partitions += topic ? topic->partitions : 1;
+  }
+  return partitions;
+}
+
 /// False for an unauthorized client: it must not cost a Raft round trip, or learn from timing whether a topic exists.
 bool is_missing(const Caller& caller, const metadata::View& view, std::string_view name) {
   return valid_topic(name) && !view.find_partition(name) &&
@@ -251,6 +268,10 @@ io::Flow<> handle_metadata(const Context& context, const Caller& caller, const M
   } else {
     co_await io::for_each(context.loop, creatable.size(), kMaxTopicsCreated,
                           [&](std::size_t i) { return create_missing(context, caller, std::string(creatable[i])); });
+  }
+  if (count_partitions(*context.metadata.view(), *asked) > kMaxQuickPartitions) {
+    co_await context.metadata_lane->turn();
+    if (caller.connection.expired()) co_return responder.send_nothing();
   }
   send_away_if_detached(context, caller);
   responder.send(metadata_response(context, caller, request, *asked));

@@ -14,12 +14,12 @@
 #include "base/bytes.h"
 #include "base/refusal_log.h"
 #include "broker/batch_writer.h"
+#include "io/slow_lane.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/handlers/produce_batch.h"
 #include "kafka/handlers/transactions.h"
 #include "kafka/partitions.h"
 #include "kafka/redirects.h"
-#include "kafka/slow_lane.h"
 #include "producers/kafka_producer_ids.h"
 #include "storage/checked_batch.h"
 #include "transactions/coordinator.h"
@@ -270,7 +270,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
   }
 
   const Context& context_;
-  const std::weak_ptr<const void> connection_;
+  const std::weak_ptr<const broker::Client> connection_;
   const std::weak_ptr<ProduceOrder> order_;
   const std::optional<std::string> transactional_id_;
   std::optional<metadata::TransactionalProducer> producer_;  // of the transactional batches
@@ -308,6 +308,9 @@ KafkaError request_error(const Context& context, const Caller& caller, const Pro
 }  // namespace
 
 void handle_produce(const Context& context, const Caller& caller, const ProduceRequest& request, Responder responder) {
+  if (caller.has_hung_up && request.acks != 0) {  // the client sends these batches again, or has failed them
+    return responder.close_connection({ErrorCode::kOverloaded, "it has hung up while its Produce waited"});
+  }
   UnwrittenBatches& unwritten = caller.produce_order->unwritten();
   if (!unwritten.make_room(context.loop.turn_time())) {
     return responder.close_connection({ErrorCode::kRefused, "too many of its idempotent batches are not written"});

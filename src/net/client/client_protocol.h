@@ -61,6 +61,8 @@ class ClientProtocol {
   virtual bool skipping() const = 0;
   /// After kBlocked: whether to present the input again.
   virtual bool may_resume() const = 0;
+  /// Whether a write has waited for a leader or a rate limit since the last call; see io::Admission.
+  virtual bool was_delayed() { return false; }
   /// Lets the broker start on the requests that take() has submitted.
   virtual void begin_taken() = 0;
 

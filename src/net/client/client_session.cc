@@ -32,9 +32,11 @@ ClientSession::ClientSession(SessionGroup& group, boost::asio::ip::tcp::socket s
       response_reservation_(group, *this),
       throttle_(group.context(), group.options().bytes_per_second),
       accepted_(group.sweep_number()),
+      login_from_(accepted_),
       last_read_(group.sweep_number()),
       last_write_(group.sweep_number()) {
   responses_.timer().use_clock_of(group.options().loop);
+  if (group.options().admission != nullptr) admission_.emplace(*group.options().admission, *this);
 }
 
 void ClientSession::start() {
@@ -91,7 +93,7 @@ bool ClientSession::within_limits(bool reads) const {
 }
 
 bool ClientSession::wants_input() const {
-  return phase_ == Phase::kLingering || (open() && !blocked_ && !throttle_.pausing());
+  return phase_ == Phase::kLingering || (open() && !blocked_ && !awaits_handshake_turn_ && !throttle_.pausing());
 }
 
 void ClientSession::await_readable() {
@@ -104,6 +106,24 @@ void ClientSession::await_readable() {
 void ClientSession::on_readable() {
   used_ = true;
   if (undecided_ && !open_connection()) return;
+  if (!introduced_ && open() && socket_.is_in_handshake()) {
+    if (io::SlowLane* const lane = group_.handshake_lane(!has_begun_handshake_)) return shake_hands_in_turn(*lane);
+  }
+  read_requests();
+}
+
+void ClientSession::shake_hands_in_turn(io::SlowLane& lane) {
+  awaits_handshake_turn_ = true;
+  lane.add(weak_from_this(), [this] {
+    const auto keep_alive = shared_from_this();
+    awaits_handshake_turn_ = false;
+    if (!std::exchange(has_begun_handshake_, true) && socket_.other_side_has_ended()) close();
+    if (!closed()) read_requests();
+    return true;
+  });
+}
+
+void ClientSession::read_requests() {
   receive_for_one_turn();
   if (closed()) return;
   protocol_->begin_taken();
@@ -224,12 +244,21 @@ void ClientSession::turn() {
   if (response_reservation_.used()) {
     response_reservation_.release_if_done();  // other sessions have their turn before the next FETCH
   }
-  if (blocked_ && open() && protocol_->may_resume()) {
+  if (const auto written = responses_.take_written(); written.bytes != 0 && admission_) {
+    admission_->finish(written.bytes, written.begun);
+  }
+  resume_input();
+}
+
+void ClientSession::resume_input() {
+  if (blocked_ && open() && !(admission_ && admission_->is_waiting()) && protocol_->may_resume()) {
     blocked_ = false;
+    has_waited_long_ = last_read_ != group_.sweep_number();
     last_read_ = group_.sweep_number();
     large_frame_.restart_clock();
     large_frame_.release_if_done();  // before the next request, which may wait for minutes
     take_buffered();
+    has_waited_long_ = false;
     protocol_->begin_taken();
   }
   end_turn();
@@ -306,6 +335,7 @@ void ClientSession::close() {
   output_.clear();
   responses_ = {};
   protocol_->on_closed();
+  if (admission_) admission_->leave();
   throttle_.cancel();
   large_frame_.release();
   group_.response_budget().change_unsent(std::exchange(reported_unsent_, 0), 0);
@@ -329,6 +359,7 @@ void ClientSession::close_if_done() {
 
 void ClientSession::sweep() {
   recent_topics_.on_sweep();
+  if (awaits_handshake_turn_) ++login_from_;
   if (socket_.awaiting_writable() || response_reservation_.awaits_client()) {
     const int unacknowledged = socket_.unacknowledged();
     if (std::exchange(unacknowledged_, unacknowledged) != unacknowledged) restart_reply_clock();
@@ -349,7 +380,7 @@ bool ClientSession::overdue() const {
   const SessionOptions& options = group_.options();
   if (phase_ == Phase::kLingering && older(last_write_, options.linger_timeout)) return true;
   const bool must_introduce = tls_ != nullptr && !introduced_ && socket_.secured();
-  if ((must_introduce || protocol_->must_log_in()) && older(accepted_, options.login_timeout)) return true;
+  if ((must_introduce || protocol_->must_log_in()) && older(login_from_, options.login_timeout)) return true;
   const bool has_to_read = socket_.awaiting_writable() || response_reservation_.awaits_client();
   if (has_to_read && older(last_write_, reply_timeout())) return true;
   const bool half_frame = open() && !blocked_ && !throttle_.pausing() && mid_frame();

@@ -8,14 +8,15 @@
 // Limits: limits::kMaxPipelinedRequests and kMaxPipelinedBytes, counting requests, expected responses and unsent ones.
 // At a limit the session stops reading. Before it reads a large frame, and before a fetch begins, it reserves bytes in
 // a budget that all sessions share (LargeFrameReservation, ResponseReservation). Reading also pauses while a client
-// exceeds its rate limit. An idle session holds no buffers.
+// exceeds its rate limit, and while a write waits to be admitted (WriteAdmission). An idle session holds no buffers.
 //
 // Failure: a misbehaving client loses at most its own connection. A stalled partial frame, or responses that the client
 // does not read, close it after a timeout (limits.h). After the client's end of stream the requests already read still
 // get responses, up to the first that waits for records. Responses that arrive after the close are dropped.
 //
 // TLS: where the port has it, the client's first bytes say whether it is used. A client that has to log in must do so
-// within limits::kLoginTimeout, the handshake included.
+// within limits::kLoginTimeout, the handshake included. The steps of handshakes wait in the group's slow lanes, and
+// that time does not count.
 //
 // Loop thread of the group only, except where a call says otherwise.
 #pragma once
@@ -34,6 +35,7 @@
 #include <utility>
 
 #include "base/counters.h"
+#include "io/slow_lane.h"
 #include "net/client/client_protocol.h"
 #include "net/client/input_buffer.h"
 #include "net/client/large_frame_reservation.h"
@@ -41,6 +43,7 @@
 #include "net/client/read_throttle.h"
 #include "net/client/response_queue.h"
 #include "net/client/response_reservation.h"
+#include "net/client/write_admission.h"
 #include "net/socket.h"
 #include "net/tls_port.h"
 
@@ -95,6 +98,13 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   std::size_t buffered_bytes() const { return responses_.buffered_bytes() + input_.view().size() + output_.size(); }
   /// Whether the connection may have one more request in flight. `reads`: its pending requests have large responses.
   bool may_accept_request(bool reads) const { return (responses_.empty() && output_.empty()) || within_limits(reads); }
+  /// Whether a write of this size may begin, with ResponseQueue::open_write(). If not, the protocol is blocked.
+  bool admit_write(std::size_t bytes) { return !admission_ || admission_->admit(bytes); }
+  /// Presents the input to a protocol that was blocked.
+  void resume_input();
+  /// The request that is being taken has waited to be admitted, and the client has closed its side meanwhile.
+  bool has_hung_up_while_waiting() const { return has_waited_long_ && socket_.other_side_has_ended(); }
+  ClientProtocol& protocol() { return *protocol_; }
   /// Has turn() called at the end of this turn of the loop, to write output or to resume blocked input.
   void schedule_turn() {
     if (!scheduled_ && !closed()) schedule();
@@ -138,6 +148,8 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   bool wants_input() const;
   void await_readable();
   void on_readable();
+  void shake_hands_in_turn(io::SlowLane& lane);
+  void read_requests();
   void receive_for_one_turn();
   /// Reads into the group's buffer; false when the socket is drained or has ended.
   bool receive();
@@ -177,6 +189,7 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   std::size_t max_write_bytes_ = SIZE_MAX;
   LargeFrameReservation large_frame_;
   ResponseReservation response_reservation_;
+  std::optional<WriteAdmission> admission_;
   ReadThrottle throttle_;
   RecentTopics recent_topics_;
   std::uint64_t received_bytes_ = 0;
@@ -185,11 +198,15 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   bool introduced_ = false;                  // the protocol knows who the client is
   std::optional<Error> refusal_;             // to be sent once undecided_ is false
   bool blocked_ = false;                     // input_ waits for responses or budget; nothing is read
+  bool has_waited_long_ = false;             // during resume_input()
+  bool awaits_handshake_turn_ = false;
+  bool has_begun_handshake_ = false;
   bool linger_at_end_ = false;
   bool scheduled_ = false;  // in the group's list for the next turn
   bool used_ = false;       // the session was active since the last sweep
   bool owes_outcomes_ = false;
   const std::uint64_t accepted_;       // sweep in which the connection came
+  std::uint64_t login_from_;           // the same, plus the sweeps that its handshake has waited
   std::uint64_t last_read_;            // sweep of the last byte read
   std::uint64_t last_write_;           // sweep in which the client last read from a full socket, or lingering began
   int unacknowledged_ = 0;             // bytes in the socket, at the last sweep or stop check

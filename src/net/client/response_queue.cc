@@ -57,6 +57,7 @@ void ResponseQueue::complete(std::uint64_t number, const Response& response, Out
   WALRUS_ASSERT(!slot.completed, "a request was answered twice");
   slot.completed = true;
   timer_.on_complete(slot.begun);
+  if (slot.write_bytes != 0) written_ = {written_.bytes + std::exchange(slot.write_bytes, 0), slot.begun};
   if (!slot.parked) --in_flight_;
   charged_bytes_ -= slot.charge;
   if (number == head_) {

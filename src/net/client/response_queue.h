@@ -17,6 +17,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
@@ -37,6 +38,18 @@ class ResponseQueue {
   /// The slot number of the next request: 0, 1, 2 … `refusable`: it changes nothing, so an error may replace its
   /// response.
   std::uint64_t open(std::size_t charge, bool refusable = false);
+  /// As open(), for a write of which `bytes` were admitted.
+  std::uint64_t open_write(std::size_t charge, std::size_t bytes) {
+    const std::uint64_t slot = open(charge);
+    at(slot).write_bytes = static_cast<std::uint32_t>(bytes);
+    return slot;
+  }
+  struct Written {
+    std::uint64_t bytes = 0;
+    io::TimePoint begun = {};  ///< of the last of them
+  };
+  /// The writes that have completed since the last call.
+  Written take_written() { return std::exchange(written_, {}); }
   bool refusable(std::uint64_t slot) { return at(slot).refusable; }
 
   /// The request waits, and counts as `charge` bytes until it completes. Does nothing for a parked request.
@@ -69,6 +82,7 @@ class ResponseQueue {
     bool completed = false;
     bool parked = false;
     bool refusable = false;
+    std::uint32_t write_bytes = 0;
     std::size_t charge = 0;  // bytes charged until the request completes; then the size of its kept response
     io::TimePoint begun = {};
     std::string payload;  // of a response that is kept
@@ -84,6 +98,7 @@ class ResponseQueue {
   std::size_t in_flight_ = 0;
   std::size_t charged_bytes_ = 0;
   std::size_t kept_bytes_ = 0;
+  Written written_;
   RequestTimer timer_;
 };
 

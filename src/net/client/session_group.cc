@@ -38,6 +38,8 @@ SessionGroup::SessionGroup(asio::io_context& context, SessionOptions options, st
       read_buffer_(limits::kClientReadBytes),
       large_frames_(options.max_large_frames_bytes),
       response_budget_(options.max_reply_bytes, kMaxInProgressBytes),
+      new_handshakes_(options.loop != nullptr ? std::make_unique<io::SlowLane>(*options.loop) : nullptr),
+      begun_handshakes_(options.loop != nullptr ? std::make_unique<io::SlowLane>(*options.loop) : nullptr),
       sweep_timer_(context),
       budget_timer_(context),
       goodbye_timer_(context),

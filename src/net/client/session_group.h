@@ -22,7 +22,9 @@
 #include "base/counters.h"
 #include "base/ids.h"
 #include "base/limits.h"
+#include "io/admission.h"
 #include "io/loop.h"
+#include "io/slow_lane.h"
 #include "net/client/byte_budget.h"
 #include "net/client/client_protocol.h"
 #include "net/client/client_session.h"
@@ -53,9 +55,10 @@ struct SessionOptions {
   std::chrono::milliseconds exhausted_response_timeout = kExhaustedResponseTimeout;
   std::chrono::milliseconds linger_timeout = limits::kLingerTimeout;
   std::chrono::milliseconds login_timeout = limits::kLoginTimeout;
-  UserRates* user_rates = nullptr;    ///< shared by all loops; outlives the group
-  QuotaUsage* quota_usage = nullptr;  ///< shared by all loops; outlives the group
-  const io::Loop* loop = nullptr;     ///< its clock times the requests; null: they are not timed
+  UserRates* user_rates = nullptr;     ///< shared by all loops; outlives the group
+  QuotaUsage* quota_usage = nullptr;   ///< shared by all loops; outlives the group
+  io::Loop* loop = nullptr;            ///< null: requests are not timed, and TLS handshakes are not paced
+  io::Admission* admission = nullptr;  ///< of writes; outlives the group. Needs `loop`. Null: all are admitted
   std::shared_ptr<Counters> counters = std::make_shared<Counters>();  ///< of the loop; never null
 };
 
@@ -114,6 +117,10 @@ class SessionGroup {
   void schedule(std::shared_ptr<ClientSession> session);
   void remove(ClientSession& session);
   void change_buffered(std::size_t before, std::size_t now);
+  /// Where the first steps of TLS handshakes wait, or the later ones. Null without SessionOptions::loop.
+  io::SlowLane* handshake_lane(bool is_first_step) {
+    return (is_first_step ? new_handshakes_ : begun_handshakes_).get();
+  }
   ByteBudget& large_frames() { return large_frames_; }
   ResponseBudget& response_budget() { return response_budget_; }
   /// As ResponseBudget::wait().
@@ -142,6 +149,8 @@ class SessionGroup {
   std::vector<char> read_buffer_;
   ByteBudget large_frames_;
   ResponseBudget response_budget_;
+  std::unique_ptr<io::SlowLane> new_handshakes_;
+  std::unique_ptr<io::SlowLane> begun_handshakes_;  // so that none waits behind a storm twice
   std::vector<std::shared_ptr<ClientSession>> sessions_;
   std::vector<std::shared_ptr<ClientSession>> scheduled_;
   std::vector<std::shared_ptr<ClientSession>> running_;  // what run_scheduled() works on; kept for its memory

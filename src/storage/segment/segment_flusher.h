@@ -61,6 +61,8 @@ class SegmentFlusher {
   /// Writes and syncs the segment up to position `end`. REQUIRES: its last reference is in an open WAL file.
   void write_run(const SegmentPtr& segment, std::uint64_t end);
   /// Whether a new run would be written without a long wait.
+  /// Writers wait for batches that bypass the WAL.
+  bool is_awaited() const { return awaited_bytes_ > 0; }
   bool takes_runs() const { return !no_space_ && to_write_.size() + to_sync_.size() <= limits::kWalBypassMaxFlushes; }
   /// Batches that WalBypass holds back count towards the limit of unwritten bytes. No writer waits for those of a copy.
   void on_deferred(std::uint64_t bytes, bool of_copy) {

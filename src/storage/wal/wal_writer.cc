@@ -302,7 +302,8 @@ void WalWriter::on_written(WalGroup& group, Status status) {
   } else if (!options_.sync.always()) {
     syncs_.on_written(group.file);
   }
-  window_.on_done(group, loop_.now());
+  written_at_ = loop_.now();
+  window_.on_done(group, written_at_);
   hang_.on_progress();
   hang_.clear();
   deliver_in_order();

@@ -88,6 +88,7 @@ class WalWriter {
   Status retry();
   /// When the oldest write that is in flight was started.
   std::optional<io::TimePoint> writing_since() const;
+  io::TimePoint written_at() const { return written_at_; }
 
   /// A write could start at once; or the disk hangs, and waiting for it makes no sense.
   bool writable() const;
@@ -167,6 +168,7 @@ class WalWriter {
   StalledWrites stalled_;
   SyncRounds syncs_;
   HangWatch hang_;
+  io::TimePoint written_at_ = io::TimePoint::min();
   IdleWatch idle_;
   WalEraser eraser_;
 

@@ -74,6 +74,7 @@ std::unique_ptr<Workload> idle_partitions_workload(SimRun& run);
 std::unique_ptr<Workload> full_disks_workload(SimRun& run);
 std::unique_ptr<Workload> health_workload(SimRun& run);
 std::unique_ptr<Workload> liveness_workload(SimRun& run);
+std::unique_ptr<Workload> overload_workload(SimRun& run);
 std::unique_ptr<Workload> cursors_workload(SimRun& run);
 std::unique_ptr<Workload> classic_groups_workload(SimRun& run);
 std::unique_ptr<Workload> consumer_groups_workload(SimRun& run);

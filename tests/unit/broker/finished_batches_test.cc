@@ -34,7 +34,7 @@ class FinishedBatches : public BrokerTest {
   }
   /// Sends a batch through node `at`. Returns the slot in which its answer will come.
   std::uint64_t send(std::size_t at, std::uint32_t records, const std::optional<ProducerStamp>& producer = {},
-                     std::optional<std::weak_ptr<const void>> owner = {}, const std::string& topic = "logs") {
+                     std::optional<std::weak_ptr<const Client>> owner = {}, const std::string& topic = "logs") {
     const std::uint64_t slot = next_slot_++;
     auto written = [client = client_, slot](const Result<Offset>& first) {
       client->answers[slot] = first ? std::to_string(first->value()) : error_text(first.error().code);
@@ -111,7 +111,7 @@ TEST_F(FinishedBatches, GetTypedErrors) {
 
 TEST_F(FinishedBatches, AreDroppedWhenTheTopicIsSlowAndTheirClientIsGone) {
   limit_bytes_per_second("logs", 100);
-  auto client = std::make_shared<int>();
+  auto client = std::make_shared<Client>();
   for (int i = 0; i < 20; ++i) send(1, 1, {}, client);
   settle();
   client.reset();

@@ -10,9 +10,9 @@
 #include "broker/batch_writer.h"
 #include "broker/partition_reader.h"
 #include "consumer_groups/coordinator.h"
+#include "io/slow_lane.h"
 #include "kafka/partition_states.h"
 #include "kafka/request.h"
-#include "kafka/slow_lane.h"
 #include "producers/kafka_producer_ids.h"
 #include "tests/golden/kafka_messages.h"
 #include "tests/unit/broker/broker_fixture.h"
@@ -72,7 +72,7 @@ class KafkaTest : public broker::BrokerTest {
   }
 
   broker::BatchWriter writer_{loop_, node(1).directory};
-  SlowLane slow_lane_{loop_};
+  io::SlowLane slow_lane_{loop_};
   broker::PartitionReader reader_{loop_, node(1).directory};
   producers::KafkaProducerIds producer_ids_{node(1).metadata};
   consumer_groups::Coordinator coordinator_{loop_, node(1).metadata, node(1).transport, NodeId(1),
@@ -90,7 +90,7 @@ class KafkaTest : public broker::BrokerTest {
                    .partition_states = partition_states_,
                    .self = NodeId(1),
                    .options = {.address = "host1:9092"}};
-  std::shared_ptr<const bool> connection_ = std::make_shared<const bool>(true);
+  std::shared_ptr<const broker::Client> connection_ = std::make_shared<const broker::Client>();
   Caller caller_{.address = "127.0.0.1",
                  .client_id = "test",
                  .connection = connection_,

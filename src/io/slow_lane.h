@@ -1,4 +1,4 @@
-// Runs the expensive work of a shard's requests one step at a time, pausing after each step to serve other clients.
+// Runs expensive work for a shard's clients one step at a time, pausing after each step to serve other clients.
 // Connections take turns; the jobs of one connection run in order. Loop thread only.
 #pragma once
 
@@ -7,9 +7,10 @@
 #include <map>
 #include <memory>
 
+#include "io/flow.h"
 #include "io/loop.h"
 
-namespace walrus::kafka {
+namespace walrus::io {
 
 class SlowLane {
  public:
@@ -17,7 +18,7 @@ class SlowLane {
   /// Does one step; true after the last one.
   using Job = std::move_only_function<bool()>;
 
-  explicit SlowLane(io::Loop& loop) : loop_(loop) {}
+  explicit SlowLane(Loop& loop) : loop_(loop) {}
   /// Drops the jobs in the order of their turns. The order of `jobs_` depends on addresses, and a simulation must not.
   ~SlowLane() {
     for (const Connection& connection : turns_) jobs_.erase(connection);
@@ -29,14 +30,24 @@ class SlowLane {
   bool has_job_of(const Connection& connection) const { return jobs_.contains(connection); }
   /// The job is dropped when the connection is gone.
   void add(const Connection& connection, Job job);
+  /// A step of a flow. What the flow does up to its next step is a job of its own connection.
+  auto turn() {
+    return completion<void>([this](auto done) {
+      const auto connection = std::make_shared<char>();
+      add(connection, [connection, done] {
+        done();
+        return true;
+      });
+    });
+  }
 
  private:
   void step();
 
-  io::Loop& loop_;
+  Loop& loop_;
   std::map<Connection, std::deque<Job>, std::owner_less<>> jobs_;  // no queue is empty
   std::deque<Connection> turns_;                                   // the keys of jobs_, in turn order
-  io::Timer next_step_;
+  Timer next_step_;
 };
 
-}  // namespace walrus::kafka
+}  // namespace walrus::io

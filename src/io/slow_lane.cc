@@ -1,8 +1,8 @@
-#include "kafka/slow_lane.h"
+#include "io/slow_lane.h"
 
 #include <utility>
 
-namespace walrus::kafka {
+namespace walrus::io {
 namespace {
 
 /// The pause is the last step's duration divided by this: other clients' requests need several loop iterations.
@@ -14,11 +14,11 @@ void SlowLane::add(const Connection& connection, Job job) {
   std::deque<Job>& jobs = jobs_[connection];
   jobs.push_back(std::move(job));
   if (jobs.size() == 1) turns_.push_back(connection);
-  if (!next_step_.armed()) next_step_ = loop_.after(io::Duration(0), [this] { step(); });
+  if (!next_step_.armed()) next_step_ = loop_.after(Duration(0), [this] { step(); });
 }
 
 void SlowLane::step() {
-  const io::TimePoint begun = loop_.now();
+  const TimePoint begun = loop_.now();
   const Connection connection = turns_.front();
   turns_.pop_front();
   std::deque<Job>& jobs = jobs_.at(connection);
@@ -35,4 +35,4 @@ void SlowLane::step() {
   if (!turns_.empty()) next_step_ = loop_.after((loop_.now() - begun) / kPauseDivisor, [this] { step(); });
 }
 
-}  // namespace walrus::kafka
+}  // namespace walrus::io

@@ -1,0 +1,210 @@
+#include "io/admission.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/limits.h"
+
+namespace walrus::io {
+namespace {
+
+/// A turn admits at least this much, since a turn for each small request would cost more than the request.
+constexpr std::uint64_t kTurnBytes = 16 * limits::kKiB;
+/// What a sender can save up while it is idle, to go before those that are not.
+constexpr std::int64_t kSavedBytes = 64 * limits::kKiB;
+/// Small work may exceed the window by this much in all, so that it need not wait until large work is done.
+constexpr std::uint64_t kOverdraftBytes = 16 * limits::kKiB;
+/// A sender with this much work set aside gets no more: all of it comes at once when its delay ends.
+constexpr std::uint64_t kMaxSetAsideBytes = 256 * limits::kKiB;
+/// Work is also set aside when its sender has finished nothing for this long, or for a multiple of the last latency.
+constexpr Duration kStuckAfter = std::chrono::seconds(2);
+constexpr int kStuckAfterLatencies = 3;
+
+constexpr Duration kQueueWatchInterval = std::chrono::milliseconds(10);
+constexpr std::size_t kSendersPerCheck = 1'000;
+/// A queue that is empty for less than this has not ended.
+constexpr Duration kQueueBreak = std::chrono::milliseconds(250);
+constexpr Duration kWindowWatchInterval = std::chrono::seconds(1);
+
+/// A stage is no longer waited for, until it has caught up, if it keeps the others idle for over a third of the time.
+constexpr unsigned kBlameOfIdleCheck = 2;
+constexpr unsigned kMaxBlame = 60;
+
+/// A window that is still growing has a shorter queue.
+constexpr Duration kQueueLasts = std::chrono::seconds(1);
+constexpr std::uint64_t kBytesPerBackgroundByte = 8;
+constexpr Duration kMaxBackgroundPause = std::chrono::seconds(2);
+
+}  // namespace
+
+std::uint64_t Admission::Sender::remove(std::uint64_t bytes) {
+  const std::uint64_t aside = std::min(bytes, set_aside_);
+  set_aside_ -= aside;
+  bytes -= aside;
+  in_flight_ -= bytes;
+  admission_->in_flight_ -= bytes;
+  const std::uint64_t repaid = std::min(bytes, overdraft_);
+  overdraft_ -= repaid;
+  admission_->overdraft_ -= repaid;
+  if (!admission_->turns_.empty()) admission_->give_turns_soon();
+  return bytes;
+}
+
+void Admission::Sender::finish(std::uint64_t bytes, TimePoint begun) {
+  if (admission_ == nullptr) return;
+  Admission& admission = *admission_;
+  progress_at_ = admission.loop_.turn_time();
+  const std::uint64_t done = remove(bytes);
+  if (done == 0) return;
+  admission.latency_ = progress_at_ - begun;
+  admission.window_.on_done(done, admission.in_flight_ + done, admission.latency_);
+  if (admission.window_.bytes() != DelayWindow::kFirstBytes && !admission.window_watch_.armed()) {
+    admission.watch_window();
+  }
+}
+
+void Admission::Sender::cancel(std::uint64_t bytes) {
+  if (admission_ != nullptr) remove(bytes);
+}
+
+void Admission::Sender::leave() {
+  if (admission_ == nullptr) return;
+  if (turn_) admission_->turns_.erase(*std::exchange(turn_, std::nullopt));
+  if (admission_->in_turn_ == this) admission_->in_turn_ = nullptr;
+  remove(set_aside_ + in_flight_);
+  std::vector<Sender*>& senders = std::exchange(admission_, nullptr)->senders_;
+  senders.back()->index_ = index_;
+  senders[index_] = senders.back();
+  senders.pop_back();
+}
+
+Admission::~Admission() {
+  for (Sender* const sender : senders_) {
+    sender->admission_ = nullptr;
+    sender->turn_.reset();
+  }
+}
+
+bool Admission::admit_in_turn(Sender& sender, std::uint64_t bytes) {
+  if (sender.turn_ || sender.set_aside_ >= kMaxSetAsideBytes) return false;
+  if (in_turn_ == &sender && left_of_turn_ > 0) {
+    left_of_turn_ -= has_room() ? std::min(bytes, left_of_turn_) : left_of_turn_;
+    if (!has_room() && overdraft_ + bytes <= kOverdraftBytes) {
+      sender.overdraft_ += bytes;
+      overdraft_ += bytes;
+    }
+    sender.virtual_time_ += static_cast<std::int64_t>(bytes);
+  } else if (!is_open()) {
+    enqueue(sender, bytes);
+    return false;
+  }
+  sender.served_ += bytes;
+  sender.add(bytes);
+  return true;
+}
+
+void Admission::enqueue(Sender& sender, std::uint64_t bytes) {
+  sender.virtual_time_ = std::max(sender.virtual_time_, virtual_time_ - kSavedBytes);
+  sender.wanted_ = bytes;
+  sender.turn_ = turns_.emplace(sender.virtual_time_ + static_cast<std::int64_t>(bytes), &sender);
+  give_turns_soon();
+  queued_at_ = loop_.turn_time();
+  if (queue_since_) return;
+  queue_since_ = queued_at_;
+  for (Sender* const each : senders_) each->served_ = 0;
+  watch_queue();
+  on_queue_();
+}
+
+bool Admission::has_turn_to_give() const {
+  if (turns_.empty()) return false;
+  return has_room() || overdraft_ + turns_.begin()->second->wanted_ <= kOverdraftBytes;
+}
+
+/// Not at once: the caller may be in the middle of a sender's work.
+void Admission::give_turns_soon() {
+  if (!std::exchange(turns_are_posted_, true)) loop_.post(guard_.wrap([this] { give_turns(); }));
+}
+
+void Admission::give_turns() {
+  // Work that is done at once never fills the window, so the turns of one task are counted.
+  for (std::size_t turns = turns_.size(); turns > 0 && has_turn_to_give(); --turns) {
+    Sender& sender = *turns_.begin()->second;
+    turns_.erase(*std::exchange(sender.turn_, std::nullopt));
+    virtual_time_ = std::max(virtual_time_, sender.virtual_time_);
+    in_turn_ = &sender;
+    left_of_turn_ = kTurnBytes;
+    sender.on_turn();
+    in_turn_ = nullptr;
+  }
+  turns_are_posted_ = false;
+  if (has_turn_to_give()) give_turns_soon();
+}
+
+void Admission::add(Sender& sender) {
+  sender.index_ = senders_.size();
+  senders_.push_back(&sender);
+}
+
+void Admission::watch_queue() {
+  queue_watch_ = loop_.after(kQueueWatchInterval, [this] {
+    if (!turns_.empty()) {
+      queued_at_ = loop_.turn_time();
+      set_delayed_work_aside();
+    }
+    follow_stages();
+    if (loop_.turn_time() - queued_at_ < kQueueBreak) return watch_queue();
+    queue_since_.reset();
+    waits_for_stage_ = false;
+  });
+}
+
+void Admission::set_delayed_work_aside() {
+  const TimePoint now = loop_.turn_time();
+  const Duration patience = std::max(kStuckAfter, kStuckAfterLatencies * latency_);
+  for (std::size_t left = std::min(senders_.size(), kSendersPerCheck); left > 0; --left) {
+    next_to_check_ = (next_to_check_ + 1) % senders_.size();
+    Sender& sender = *senders_[next_to_check_];
+    if (sender.in_flight_ == 0 || !(sender.was_delayed() || now - sender.progress_at_ > patience)) continue;
+    sender.set_aside_ += sender.in_flight_;
+    in_flight_ -= std::exchange(sender.in_flight_, 0);
+    overdraft_ -= std::exchange(sender.overdraft_, 0);
+    give_turns_soon();
+  }
+}
+
+void Admission::follow_stages() {
+  const bool is_idle = waits_for_stage_ && in_flight_ == overdraft_ && !turns_.empty();
+  waits_for_stage_ = false;
+  for (auto& [stage, blame] : stages_) {
+    if (!stage->queue_since_) blame = 0;
+    if (blame >= kMaxBlame) continue;
+    const bool has_queue = !stage->turns_.empty();
+    blame = is_idle && has_queue ? blame + kBlameOfIdleCheck : blame - std::min(blame, 1U);
+    waits_for_stage_ = waits_for_stage_ || has_queue;
+  }
+  if (has_turn_to_give()) give_turns_soon();
+}
+
+Duration Admission::background_pause(std::uint64_t bytes) const {
+  if (!queue_since_ || loop_.turn_time() - *queue_since_ < kQueueLasts) return Duration(0);
+  const auto windows = static_cast<double>(kBytesPerBackgroundByte * bytes) / static_cast<double>(window_.bytes());
+  return std::min(std::chrono::duration_cast<Duration>(window_.target() * windows), kMaxBackgroundPause);
+}
+
+void Admission::watch_window() {
+  window_watch_ = loop_.after(kWindowWatchInterval, [this] {
+    if (turns_.empty()) window_.forget_if_unused();
+    if (window_.bytes() != DelayWindow::kFirstBytes) watch_window();
+  });
+}
+
+std::map<std::string, std::uint64_t> Admission::served_by_name() const {
+  std::map<std::string, std::uint64_t> served;
+  for (const Sender* const sender : senders_) {
+    if (sender->served_ > 0) served[sender->name()] += sender->served_;
+  }
+  return served;
+}
+
+}  // namespace walrus::io

@@ -1,0 +1,156 @@
+// Admits the work of many senders as fast as it gets done (docs/internals/adr/0079). A shard has one Admission for the
+// writes of its clients, and one for each follower that it replicates to.
+//
+// Happy path: while the window (delay_window.h) has room and nobody waits, admit() only counts the bytes. Otherwise the
+// sender keeps its work, and gets on_turn() later. Turns go by fair queueing: the sender that has had the fewest bytes
+// is next, so a light sender passes the heavy ones.
+//
+// Work that waits for something other than capacity, such as a leader or a rate limit, must not keep others out. It is
+// set aside: it leaves the window, and its latency does not count.
+//
+// Work may be done before all of its stages are, as a write is before its last replica. While senders wait, a stage
+// that has a queue holds new work back, unless that stage is much slower than the others.
+//
+// Loop thread only.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/callback_guard.h"
+#include "io/delay_window.h"
+#include "io/loop.h"
+
+namespace walrus::io {
+
+class Admission {
+ public:
+  class Sender;
+  /// By the virtual time at which a sender's next work would end.
+  using Turns = std::multimap<std::int64_t, Sender*>;
+
+  class Sender {
+   public:
+    /// If `admission` ends first, the sender leaves it.
+    explicit Sender(Admission& admission) : admission_(&admission) { admission.add(*this); }
+    virtual ~Sender() { leave(); }
+    Sender(const Sender&) = delete;
+    Sender& operator=(const Sender&) = delete;
+
+    /// True if the work may begin; finish() or cancel() must follow. Otherwise on_turn() follows, unless too much of
+    /// this sender's work is set aside: then it asks again after its next finish().
+    bool admit(std::uint64_t bytes) {
+      if (!admission_->is_open() || set_aside_ > 0) return admission_->admit_in_turn(*this, bytes);
+      add(bytes);
+      return true;
+    }
+    /// Counts work without asking, for work that turns out larger than was admitted.
+    void add(std::uint64_t bytes) {
+      if (in_flight_ == 0) progress_at_ = admission_->loop_.turn_time();
+      in_flight_ += bytes;
+      admission_->in_flight_ += bytes;
+    }
+    /// The oldest bytes in flight are done. They were admitted at `begun`.
+    void finish(std::uint64_t bytes, TimePoint begun);
+    /// As finish(), for work that has failed or was not begun.
+    void cancel(std::uint64_t bytes);
+    /// Gives up its turn and its work. Only finish(), cancel() and leave() may follow, which do nothing then.
+    void leave();
+
+    bool is_waiting() const { return turn_.has_value(); }
+
+   protected:
+    /// The work that admit() has refused is admitted if the sender asks again during this call.
+    virtual void on_turn() = 0;
+    /// Whether work in flight has waited for something other than capacity since the last call.
+    virtual bool was_delayed() { return false; }
+    /// For operators. Senders with the same name count as one.
+    virtual std::string name() const { return {}; }
+
+   private:
+    friend class Admission;
+    /// Returns how many of the bytes were in the window.
+    std::uint64_t remove(std::uint64_t bytes);
+
+    Admission* admission_;
+    std::uint64_t in_flight_ = 0;  // without set_aside_
+    std::uint64_t set_aside_ = 0;
+    std::uint64_t overdraft_ = 0;  // the part of in_flight_ that was admitted beyond the window
+    TimePoint progress_at_{};
+    std::int64_t virtual_time_ = INT64_MIN;  // where its last turn has ended
+    std::optional<Turns::iterator> turn_;
+    std::uint64_t wanted_ = 0;  // the bytes that it waits with
+    std::uint64_t served_ = 0;  // in its turns since Admission::queue_since_
+    std::size_t index_ = 0;     // in Admission::senders_
+  };
+
+  /// `loop` outlives the object.
+  Admission(Loop& loop, DelayWindow::Options options) : loop_(loop), window_(options) {}
+  ~Admission();
+  Admission(const Admission&) = delete;
+  Admission& operator=(const Admission&) = delete;
+
+  /// `stage` admits a part of this work later. It lives as long as this object's timers run.
+  void add_stage(const Admission& stage) { stages_.push_back({&stage}); }
+  /// How long background work should wait before it takes this many bytes of the same resources.
+  Duration background_pause(std::uint64_t bytes) const;
+
+  Loop& loop() const { return loop_; }
+  const DelayWindow& window() const { return window_; }
+  std::uint64_t in_flight() const { return in_flight_; }
+  std::size_t waiting() const { return turns_.size(); }
+  /// Since when senders have had to wait, apart from short breaks.
+  std::optional<TimePoint> queue_since() const { return queue_since_; }
+  /// `began` runs when queue_since() gets a value.
+  void on_queue(std::function<void()> began) { on_queue_ = std::move(began); }
+  /// The bytes that the senders got in their turns since queue_since(), by their names.
+  std::map<std::string, std::uint64_t> served_by_name() const;
+
+ private:
+  struct Stage {
+    const Admission* admission;
+    unsigned blame = 0;  // grows while it keeps the other stages idle
+  };
+
+  bool has_room() const { return in_flight_ < window_.bytes() && !waits_for_stage_; }
+  bool is_open() const { return has_room() && turns_.empty(); }
+  bool admit_in_turn(Sender& sender, std::uint64_t bytes);
+  void enqueue(Sender& sender, std::uint64_t bytes);
+  bool has_turn_to_give() const;
+  void give_turns_soon();
+  void give_turns();
+  void add(Sender& sender);
+  void watch_queue();
+  void set_delayed_work_aside();
+  void follow_stages();
+  void watch_window();
+
+  Loop& loop_;
+  DelayWindow window_;
+  std::uint64_t in_flight_ = 0;
+  std::uint64_t overdraft_ = 0;
+  Duration latency_{0};  // of the work that was done last
+  std::vector<Stage> stages_;
+  bool waits_for_stage_ = false;
+  Turns turns_;
+  std::int64_t virtual_time_ = 0;  // in bytes: where the last turn began
+  Sender* in_turn_ = nullptr;
+  std::uint64_t left_of_turn_ = 0;
+  bool turns_are_posted_ = false;
+  std::vector<Sender*> senders_;
+  std::size_t next_to_check_ = 0;  // of senders_
+  std::optional<TimePoint> queue_since_;
+  TimePoint queued_at_{};  // when a sender was last seen waiting
+  std::function<void()> on_queue_ = [] {};
+  Timer queue_watch_;
+  Timer window_watch_;
+  CallbackGuard guard_;
+};
+
+}  // namespace walrus::io

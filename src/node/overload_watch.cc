@@ -1,0 +1,71 @@
+#include "node/overload_watch.h"
+
+#include <algorithm>
+#include <chrono>
+#include <ranges>
+#include <string>
+#include <utility>
+
+namespace walrus::node {
+namespace {
+
+/// No multiple of the period of a container's processor quota, or all samples would fall into the same part of it.
+constexpr auto kSampleInterval = std::chrono::milliseconds(37);
+constexpr double kSampleWeight = 0.02;
+/// A loop that has idle time runs its timers sooner.
+constexpr auto kLateTimer = std::chrono::milliseconds(5);
+/// A disk without a queue completes a write sooner.
+constexpr auto kQueuedWrite = std::chrono::milliseconds(20);
+constexpr double kFullShare = 0.25;
+
+}  // namespace
+
+OverloadWatch::OverloadWatch(Parts parts) : parts_(parts) {
+  parts_.admission.on_queue([this] {
+    full_ = {};
+    sample_later();
+  });
+}
+
+OverloadWatch::~OverloadWatch() {
+  parts_.admission.on_queue([] {});
+}
+
+void OverloadWatch::sample_later() {
+  timer_ = parts_.loop.after(kSampleInterval, [this, due = parts_.loop.now() + kSampleInterval] {
+    sample(parts_.loop.now() - due);
+    if (parts_.admission.queue_since()) sample_later();
+  });
+}
+
+/// A late loop has not seen what the disk and the links have done meanwhile, so its sample blames neither.
+void OverloadWatch::sample(io::Duration lateness) {
+  const auto note = [](double& share, bool is_full) { share += kSampleWeight * ((is_full ? 1 : 0) - share); };
+  const bool is_late = lateness >= kLateTimer;
+  const metadata::ViewPtr view = parts_.metadata.view();
+  const auto is_backlogged = [this](NodeId node) { return parts_.transport.is_backlogged(node); };
+  note(full_.processor, is_late);
+  note(full_.disk, !is_late && parts_.store.is_disk_busy(kQueuedWrite));
+  note(full_.network, !is_late && std::ranges::any_of(std::views::keys(view->nodes()), is_backlogged));
+}
+
+void OverloadWatch::report(Problems& problems) const {
+  const auto since = parts_.admission.queue_since();
+  if (!since || parts_.loop.now() - *since < kProblemAfter) return;
+  std::pair<std::string, std::string> told{"other nodes", "look at those nodes' disks, processors and links"};
+  const double fullest = std::max({full_.processor, full_.disk, full_.network, kFullShare});
+  if (fullest == full_.network) told = {"its links to other nodes", "give the nodes more bandwidth"};
+  if (fullest == full_.disk) told = {"its disk", "give the nodes faster disks"};
+  if (fullest == full_.processor) told = {"its processors", "give the nodes more cores, or send larger batches"};
+  Problem problem{.kind = ProblemKind::kOverloaded,
+                  .cause = "it is overloaded, and writers wait for " + told.first,
+                  .advice = "No record is at risk. Let the load pass, set a quota for these clients, add nodes, or " +
+                            told.second + "."};
+  const std::chrono::duration<double> time = parts_.loop.now() - *since;
+  for (const auto& [name, bytes] : parts_.admission.served_by_name()) {
+    problem.writers[name] = static_cast<double>(bytes) / time.count();
+  }
+  problems.add(problem);
+}
+
+}  // namespace walrus::node
