@@ -35,6 +35,7 @@
 #include "server/config.h"
 #include "server/first_user.h"
 #include "server/identity.h"
+#include "server/last_addresses.h"
 #include "server/metrics_sampler.h"
 #include "server/node_security.h"
 #include "server/shard_thread.h"
@@ -62,6 +63,7 @@ class Server {
   // Starting, in this order.
   Status lock_directory();
   Status bind_ports();
+  std::shared_ptr<net::KnownAddresses> recall_addresses();
   Status open_node();
   Status open_bucket(const metadata::View* stored);
   Status open_shards();
@@ -104,6 +106,7 @@ class Server {
   std::string test_copy_;
   std::string peer_address_;
   net::FormerAddresses former_addresses_;
+  std::optional<LastAddresses> last_addresses_;
   std::string client_address_;
   std::vector<KafkaListener> kafka_listeners_;
   std::unique_ptr<net::TcpAcceptor> peer_port_;

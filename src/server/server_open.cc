@@ -5,7 +5,6 @@
 #include "base/log.h"
 #include "node/node_table.h"
 #include "server/copy_guard.h"
-#include "server/listen_addresses.h"
 #include "server/node_options.h"
 #include "server/process_limits.h"
 #include "server/server.h"
@@ -69,7 +68,7 @@ Status Server::lock_directory() {
 Status Server::bind_ports() {
   WALRUS_ASSIGN(security_, NodeSecurity::open(config_));
   security_->start_providers(disk_);
-  ListenAddresses addresses(disk_, config_.node_directory(), system_names());
+  LastAddresses& addresses = last_addresses_.emplace(disk_, config_.node_directory(), system_names());
   WALRUS_ASSIGN(peer_port_,
                 net::TcpAcceptor::open(loop_.context(), addresses.host_to_bind(config_.raft_host), config_.raft_port));
   WALRUS_ASSIGN(client_port_,
@@ -90,6 +89,15 @@ Status Server::bind_ports() {
   return {};
 }
 
+std::shared_ptr<net::KnownAddresses> Server::recall_addresses() {
+  auto known = std::make_shared<net::KnownAddresses>([this](const std::string& name, const std::string& address) {
+    loop_.post([=, this] { last_addresses_->note(name, address); });
+  });
+  if (!test_copy_.empty()) return known;  // the addresses are those of its original
+  for (const auto& [name, address] : last_addresses_->all()) known->note_caller(name, address);
+  return known;
+}
+
 Status Server::open_node() {
   const net::PeerIdentity self{.cluster_id = identity_.cluster_id,
                                .node_id = config_.node_id,
@@ -106,6 +114,7 @@ Status Server::open_node() {
       .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); },
       .tls = security_->certificates().calls_nodes(),
       .former = &former_addresses_,
+      .known_addresses = recall_addresses(),
       .on_corrupt_frame =
           [this](NodeId from) { loop_.post([this, from] { node_->links().note_corrupt_frame(from); }); }};
   transport_ = std::make_unique<net::PeerTransport>(loop_, self, peers);

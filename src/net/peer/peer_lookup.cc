@@ -1,5 +1,6 @@
 #include "net/peer/peer_lookup.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/log.h"
@@ -18,9 +19,13 @@ KnownAddresses::Known& KnownAddresses::entry(const std::string& host) {
 }
 
 void KnownAddresses::note_lookup(const std::string& host, const NameLookup::Endpoints& endpoints) {
-  const std::scoped_lock lock(mutex_);
-  Known& known = entry(host) = {.is_looked_up = true};
-  for (const auto& endpoint : endpoints) known.addresses.push_back(endpoint.address());
+  Known now{.is_looked_up = true};
+  for (const auto& endpoint : endpoints) now.addresses.push_back(endpoint.address());
+  std::unique_lock lock(mutex_);
+  const Known before = std::exchange(entry(host), now);
+  lock.unlock();
+  const bool is_new = !before.is_looked_up || !std::ranges::is_permutation(before.addresses, now.addresses);
+  if (is_new && on_change_ && !endpoints.empty()) on_change_(host, now.addresses.front().to_string());
 }
 
 void KnownAddresses::note_caller(const std::string& host, const std::string& address) {

@@ -5,6 +5,7 @@
 #include <boost/asio/ip/address.hpp>
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <string>
@@ -19,8 +20,13 @@ namespace walrus::net {
 /// during an outage. Any thread.
 class KnownAddresses {
  public:
+  /// Runs on the loop that has looked the name up, when the name has other addresses than before.
+  using OnChange = std::function<void(const std::string& host, const std::string& first_address)>;
+  explicit KnownAddresses(OnChange on_change = {}) : on_change_(std::move(on_change)) {}
+
   void note_lookup(const std::string& host, const NameLookup::Endpoints& endpoints);
-  /// A member with this name has connected from `address`. That counts until the first lookup succeeds.
+  /// A member with this name has connected from `address`, or had it before a restart. That counts until the first
+  /// lookup succeeds.
   void note_caller(const std::string& host, const std::string& address);
   /// Empty if nothing is known. Logs `why` they are needed, once for each outage.
   NameLookup::Endpoints recall(const std::string& host, std::uint16_t port, const std::string& why);
@@ -34,6 +40,7 @@ class KnownAddresses {
   /// REQUIRES: the mutex is held.
   Known& entry(const std::string& host);
 
+  const OnChange on_change_;
   std::mutex mutex_;
   std::map<std::string, Known> known_;
 };

@@ -1,4 +1,4 @@
-#include "server/listen_addresses.h"
+#include "server/last_addresses.h"
 
 #include <sstream>
 #include <utility>
@@ -10,19 +10,24 @@
 #include "io/stored_file.h"
 
 namespace walrus::server {
+namespace {
 
-ListenAddresses::ListenAddresses(io::Disk& disk, const std::string& directory, NameLookup names)
-    : disk_(disk), path_(directory + "/listen_addresses"), names_(std::move(names)) {
+constexpr std::size_t kMaxNames = 1'024;
+
+}  // namespace
+
+LastAddresses::LastAddresses(io::Disk& disk, const std::string& directory, NameLookup names)
+    : disk_(disk), path_(directory + "/last_addresses"), names_(std::move(names)) {
   const std::string file = io::read_stored_file(disk_, path_).value_or("");
   std::istringstream lines{std::string(without_checksum(file).value_or(""))};
   for (std::string name, address; lines >> name >> address;) addresses_[name] = address;
 }
 
-std::string ListenAddresses::host_to_bind(const std::string& host) {
+std::string LastAddresses::host_to_bind(const std::string& host) {
   if (canonical_address(host) || is_loopback(host)) return host;
   const std::vector<std::string> found = names_.addresses(host);
   if (!found.empty()) {
-    if (std::exchange(addresses_[host], found.front()) != found.front()) save();
+    note(host, found.front());
     return host;
   }
   const auto last = addresses_.find(host);
@@ -31,9 +36,11 @@ std::string ListenAddresses::host_to_bind(const std::string& host) {
   return last->second;
 }
 
-void ListenAddresses::save() {
+void LastAddresses::note(const std::string& name, const std::string& address) {
+  if (addresses_.size() >= kMaxNames && !addresses_.contains(name)) addresses_.erase(addresses_.begin());
+  if (std::exchange(addresses_[name], address) == address) return;
   std::string text;
-  for (const auto& [name, address] : addresses_) text.append(name).append(" ").append(address).append("\n");
+  for (const auto& [known, last] : addresses_) text.append(known).append(" ").append(last).append("\n");
   const Status saved = disk_.replace_file(path_, with_checksum(text));
   if (!saved) log::warn("{}: {}", path_, saved.error().message());
 }

@@ -1,5 +1,5 @@
-// Remembers the addresses of the names that a node listens on, so that it can start while the name server is down.
-// Blocking; one thread.
+// Remembers the addresses of the names that a node listens on or dials, so that it can start while the name server is
+// down. Blocking; one thread.
 #pragma once
 
 #include <map>
@@ -10,21 +10,23 @@
 
 namespace walrus::server {
 
-class ListenAddresses {
+class LastAddresses {
  public:
   /// `directory` is the node's. A file that is missing or damaged remembers nothing.
-  ListenAddresses(io::Disk& disk, const std::string& directory, NameLookup names);
+  LastAddresses(io::Disk& disk, const std::string& directory, NameLookup names);
 
   /// `host` itself, unless it is a name that cannot be looked up now, and has had an address before.
   std::string host_to_bind(const std::string& host);
+  /// A lookup has succeeded.
+  void note(const std::string& name, const std::string& address);
+  /// By name.
+  const std::map<std::string, std::string>& all() const { return addresses_; }
 
  private:
-  void save();
-
   io::Disk& disk_;
   const std::string path_;
   const NameLookup names_;
-  std::map<std::string, std::string> addresses_;  // by name
+  std::map<std::string, std::string> addresses_;
 };
 
 }  // namespace walrus::server
