@@ -18,7 +18,9 @@ constexpr std::uint64_t kMetadataFullPercent = 99;
 constexpr std::int64_t kLongTransactionMinutes = 5;
 constexpr std::int64_t kLevelRisesWithinMs = 2'000;
 
-void check_members(const std::vector<Member>& members, const std::set<NodeId>& cut_off, Findings& findings) {
+/// Without a Raft leader the metadata cannot learn that a node is no longer degraded.
+void check_members(const NodeFacts& newest, const std::set<NodeId>& cut_off, Findings& findings) {
+  const std::vector<Member>& members = newest.cluster.members;
   const auto serving = std::ranges::count_if(members, [](const Member& one) { return one.up && one.degraded.empty(); });
   const bool most_serve = 2 * serving > std::ssize(members);
   const bool lacks_voters = std::cmp_less(std::ranges::count_if(members, &Member::voter), kFewestThatTolerateOne);
@@ -30,7 +32,7 @@ void check_members(const std::vector<Member>& members, const std::set<NodeId>& c
     } else if (!member.up) {
       findings.push_back({kind("node_down"), fmt::format("node {} is down", member.id),
                           "Start it again, or remove it if it will not return."});
-    } else if (!member.degraded.empty()) {
+    } else if (!member.degraded.empty() && newest.has_leader) {
       findings.push_back(
           {kind("node_degraded"),
            fmt::format("node {} {}: {}", member.id, most_serve ? "leads no topics" : "is degraded", member.degraded),
@@ -138,7 +140,7 @@ void check_backup(const ClusterFacts::Backup& backup, Findings& findings) {
 
 void check_cluster(const NodeFacts& node, const std::set<NodeId>& cut_off, Findings& findings) {
   const ClusterFacts& cluster = node.cluster;
-  check_members(cluster.members, cut_off, findings);
+  check_members(node, cut_off, findings);
   check_partitions(cluster, findings);
   check_tolerance(cluster, findings);
   if (std::string risk = rack_risk(cluster); !risk.empty()) {

@@ -48,8 +48,10 @@ Finding broken_link(NodeId from, const LinkFacts& link, bool both_ways) {
           (both_ways ? fmt::format("node {} and node {} cannot connect to each other", from, to)
                      : fmt::format("node {} cannot connect to node {}", from, to)) +
               (link.cause.empty() ? "" : ": " + link.cause),
-          "Both run. Check the firewalls and routes between them, and the address and port that each advertises to "
-          "other nodes."};
+          link.cause.contains("large packets")
+              ? "Both run. Check the MTU of both machines and of all tunnels between them."
+              : "Both run. Check the firewalls and routes between them, and the address and port that each advertises "
+                "to other nodes."};
 }
 
 }  // namespace

@@ -46,6 +46,7 @@ void report_problems(const PartitionLeader& leader, const metadata::View& view, 
     problems.add(ProblemKind::kBadReplica, leader.name_, "a follower's replica of the open segment has failed",
                  "The next segment replaces it. The follower's log tells why it failed.");
   }
+  if (!leader.context_.metadata.in_contact()) return;  // its followers lag since it is cut off
   const std::vector<NodeId> holders = replicas.holders();
   for (const NodeId node : replicas.lagging()) {
     if (!view.is_up(node) || std::ranges::count(holders, node) > 0) continue;

@@ -54,6 +54,7 @@ void SegmentRecovery::give_up() {
   // A node that cannot make its own promise durable has a WAL that hangs: another node is to recover the segment.
   const bool own = responses_.contains(options_.self);
   std::string reason = fmt::format("{} of {} replicas have answered the fence", counted, options_.replicas.size());
+  if (std::cmp_equal(counted, options_.replicas.size())) reason += ", but copying their records takes long";
   if (!own) reason += ", this node's own has not";
   if (const std::vector<NodeId> awaited = awaited_after_restart(options_, responses_); !awaited.empty()) {
     code_probe<"a failover waits for a silent replica after a restart">();

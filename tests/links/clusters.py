@@ -23,6 +23,7 @@ class Cluster:
         self.network, self.folder, self.chosen, self.stack = network, folder, chosen, stack
         self.bootstrap = ",".join(f"{address_of(host)}:{KAFKA_PORT}" for host in network.hosts)
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
+        self.data: dict[int, pathlib.Path] = {}  # the directories of the nodes that have a volume of their own
         self.schemas = recording.load()["schemas"]
 
     def command(self, host: int) -> list[str]:
@@ -62,9 +63,9 @@ class Cluster:
         response = self.ask("DescribeQuorum", 0, {"Topics": [{"TopicName": "__cluster_metadata", "Partitions": [{"PartitionIndex": 0}]}]})
         return response and response["Topics"] and response["Topics"][0]["Partitions"][0]
 
-    def create(self, topic: str, share_group: str | None = None) -> None:
-        """Each node leads one of its partitions."""
-        wanted = {"Name": topic, "NumPartitions": len(self.network.hosts), "ReplicationFactor": 3}
+    def create(self, topic: str, share_group: str | None = None, partitions: int = 0) -> None:
+        """By default each node leads one of its partitions."""
+        wanted = {"Name": topic, "NumPartitions": partitions or len(self.network.hosts), "ReplicationFactor": 3}
         assert self.ask("CreateTopics", 5, {"Topics": [wanted], "timeoutMs": 30_000})["Topics"][0]["ErrorCode"] == 0, topic
         if share_group:
             config = {"ResourceType": GROUP_RESOURCE, "ResourceName": share_group,
@@ -86,8 +87,8 @@ class Cluster:
 class Walrus(Cluster):
     def command(self, host: int) -> list[str]:
         own = address_of(host)
-        flags = {"node-id": host, "data-dir": self.folder / "data", "shards": self.chosen.shards, "raft-advertise-host": name_of(host),
-                 "join": ",".join(f"{name_of(each)}:{PEER_PORTS[0]}" for each in self.network.hosts)}
+        flags = {"node-id": host, "data-dir": self.data.get(host, self.folder / "data"), "shards": self.chosen.shards,
+                 "raft-advertise-host": name_of(host), "join": ",".join(f"{name_of(each)}:{PEER_PORTS[0]}" for each in self.network.hosts)}
         for kind, port in {"raft": PEER_PORTS[0], "client": TEXT_PORT, "kafka": KAFKA_PORT, "admin": ADMIN_PORT}.items():
             flags |= {f"{kind}-host": own, f"{kind}-port": port}
         flags |= {"client-advertise-host": own, "kafka-advertise": own}
@@ -114,8 +115,10 @@ class Walrus(Cluster):
     def findings(self) -> list[str]:
         addresses = ",".join(f"{address_of(host)}:{TEXT_PORT}" for host in self.network.hosts)
         status = subprocess.run([self.chosen.walrus_cli, "--addr", addresses, "status", "--json"], capture_output=True, check=False)
-        found = json.loads(status.stdout)["health"]["findings"]
-        return [each["text"] for each in found if each["severity"] != "warning" or each["kind"].startswith("link_")]
+        health = json.loads(status.stdout)["health"]
+        found = [each["text"] for each in health["findings"] if each["severity"] != "warning" or each["kind"].startswith("link_")]
+        assert not (health["tolerance"] and any("cut off from another node" in text for text in found)), health
+        return found
 
 
 class Kafka(Cluster):
@@ -127,12 +130,15 @@ class Kafka(Cluster):
         path, own = self.folder / f"kafka{host}.properties", address_of(host)
         if not path.exists():
             settings = {
-                "process.roles": "broker,controller", "node.id": host, "log.dirs": self.folder / f"data{host}", "min.insync.replicas": 2,
+                "process.roles": "broker,controller", "node.id": host, "min.insync.replicas": 2,
+                "log.dirs": self.data.get(host, self.folder / f"data{host}"),
                 "controller.quorum.voters": ",".join(f"{each}@{name_of(each)}:{PEER_PORTS[1]}" for each in self.network.hosts),
                 "listeners": f"CLIENTS://{own}:{KAFKA_PORT},NODES://{own}:{PEER_PORTS[0]},CONTROLLER://{own}:{PEER_PORTS[1]}",
                 "advertised.listeners": f"CLIENTS://{own}:{KAFKA_PORT},NODES://{name_of(host)}:{PEER_PORTS[0]}",
                 "listener.security.protocol.map": "CLIENTS:PLAINTEXT,NODES:PLAINTEXT,CONTROLLER:PLAINTEXT",
                 "inter.broker.listener.name": "NODES", "controller.listener.names": "CONTROLLER"}
+            if host in self.data:  # otherwise the page cache takes the writes, and the volume is no limit
+                settings["log.flush.interval.messages"] = 1
             path.write_text("".join(f"{name}={value}\n" for name, value in settings.items()), encoding="utf-8")
             cluster_id = uuid.uuid5(uuid.NAMESPACE_URL, str(self.folder))
             subprocess.run([*java, "kafka.tools.StorageTool", "format", "--config", str(path), f"--cluster-id={cluster_id}"], check=True,
