@@ -1,5 +1,5 @@
-// emulated-volume FILE: covers FILE with a sparse file in memory that has the limits of Amazon's default volume, gp3.
-// tools/dev/bench_volume.py puts a loop device and a file system on it.
+// emulated-volume FILE [BYTES_PER_SECOND]: covers FILE with a sparse file in memory that has the limits of Amazon's
+// default volume, gp3, or another bandwidth. tools/dev/bench_volume.py puts a loop device and a file system on it.
 //
 // Reads and writes share the limits, and are served in order. SIGUSR1 lifts the limits, so that data can be prepared
 // quickly, and SIGUSR2 restores them. The program ends when FILE is unmounted.
@@ -15,6 +15,7 @@
 #include <csignal>
 #include <cstdint>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <deque>
 #include <fuse_lowlevel.h>
@@ -52,7 +53,7 @@ class Limit {
 
 class Volume {
  public:
-  explicit Volume(char* memory) : memory_(memory) {}
+  Volume(char* memory, std::int64_t bytes_per_second) : memory_(memory), bytes_(bytes_per_second) {}
 
   void read(fuse_req_t request, std::size_t size, off_t position) { delay({request, memory_ + position, size}); }
   void write(fuse_req_t request, const char* bytes, std::size_t size, off_t position) {
@@ -98,7 +99,7 @@ class Volume {
   }
 
   char* const memory_;
-  Limit bytes_{kBytesPerSecond};
+  Limit bytes_;
   Limit operations_{kOperationsPerSecond};
   std::mutex mutex_;
   std::condition_variable_any added_;
@@ -143,8 +144,9 @@ fuse_lowlevel_ops operations() {
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc != 2) {
-    std::fputs("usage: emulated-volume FILE\n", stderr);
+  const std::int64_t bytes_per_second = argc == 3 ? std::strtoll(argv[2], nullptr, 10) : kBytesPerSecond;
+  if (argc < 2 || argc > 3 || bytes_per_second <= 0) {
+    std::fputs("usage: emulated-volume FILE [BYTES_PER_SECOND]\n", stderr);
     return 2;
   }
   void* const memory =
@@ -155,7 +157,7 @@ int main(int argc, char** argv) {
   }
   std::signal(SIGUSR1, [](int) { is_limited = false; });
   std::signal(SIGUSR2, [](int) { is_limited = true; });
-  Volume volume(static_cast<char*>(memory));
+  Volume volume(static_cast<char*>(memory), bytes_per_second);
   fuse_args arguments = FUSE_ARGS_INIT(1, argv);
   const fuse_lowlevel_ops handlers = operations();
   fuse_session* const session = fuse_session_new(&arguments, &handlers, sizeof handlers, &volume);

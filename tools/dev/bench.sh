@@ -5,7 +5,7 @@
 # Other measurements: `budget` compares the cost of a request with tests/budget/budget.txt. `cluster` prints a table of three
 # nodes. `kafka`, `groups` and `start` print walrusd beside Apache Kafka. `compare` (other systems and the machine's limits), `curves` (growth of
 # cost) and `flame` (processor time of a node) write plots into build/plots/. So does `partitions` (restarts with many of them).
-# `state` prints what large metadata costs, and `year` checks that nodes level off under churn.
+# `state` prints what large metadata costs, and `year` checks that nodes level off under churn. `overload` plots goodput against load.
 #
 # With --package as the first argument, walrusd is compiled as in the packages. That preset has no load generators.
 
@@ -91,6 +91,11 @@ bench_script() {
   case $name in
     curves) programs+=(metadata_benchmark) ;;
     kafka) programs+=(kafka-load emulated-volume) ;;
+    overload)
+      ensure_deps test links
+      programs+=(walrus-cli emulated-volume)
+      export PYTHONPATH="$ROOT/tests/links:$ROOT/tests/harness:$ROOT/tests/differential"
+      ;;
     mirror | start) programs=(walrusd) ;;
     state) programs+=(add_evicted_segments) ;;
   esac
@@ -105,7 +110,7 @@ dev_bench() {
     shift
   fi
   case ${1:-} in
-    compare | curves | flame | groups | kafka | mirror | partitions | start | state | year)
+    compare | curves | flame | groups | kafka | mirror | overload | partitions | start | state | year)
       bench_script "$@"
       return
       ;;

@@ -67,13 +67,13 @@ def override(stack: contextlib.ExitStack, setting: pathlib.Path, value: str | in
 
 
 @contextlib.contextmanager
-def emulated_volume(program: str, parent: str) -> Iterator[Volume]:
+def emulated_volume(program: str, parent: str, bytes_per_second: int | None = None) -> Iterator[Volume]:
     with contextlib.ExitStack() as stack:
         folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir=parent, prefix="volume-")))
         image, path = folder / "image", folder / "mount"
         image.touch()
         path.mkdir()
-        emulator = stack.enter_context(subprocess.Popen([program, image]))
+        emulator = stack.enter_context(subprocess.Popen([program, str(image), *([str(bytes_per_second)] if bytes_per_second else [])]))
         stack.callback(emulator.kill)
         until(lambda: emulator.poll() is not None or image.stat().st_size > 0, "the volume is there")
         if emulator.poll() is not None:

@@ -1,0 +1,48 @@
+"""Gives the nodes of `./dev bench overload` a capacity, for as long as a `with` lasts. Needs root."""
+import contextlib
+import os
+import pathlib
+from collections.abc import Iterator
+
+from bench_servers import Trouble
+from clusters import Cluster
+from network import run
+
+VOLUME_BYTES_PER_SECOND = 20_000_000
+LINK_MBIT = 100
+CORES = 0.25
+QUOTA_PERIOD_US = 100_000
+
+
+def own_processor_group() -> pathlib.Path:
+    for line in pathlib.Path("/proc/self/cgroup").read_text(encoding="utf-8").split():
+        _, controllers, path = line.split(":", 2)
+        if "cpu" in controllers.split(","):
+            return pathlib.Path("/sys/fs/cgroup/cpu" + path)
+    raise Trouble("a limit on the processors needs cgroups of version 1")
+
+
+@contextlib.contextmanager
+def limited_processors(cluster: Cluster) -> Iterator[None]:
+    own = own_processor_group()
+    with contextlib.ExitStack() as stack:
+        for host, process in cluster.processes.items():
+            group = own / f"walrus-overload-{os.getpid()}-{host}"
+            group.mkdir()
+            stack.callback(group.rmdir)
+            (group / "cpu.cfs_period_us").write_text(str(QUOTA_PERIOD_US), encoding="utf-8")
+            (group / "cpu.cfs_quota_us").write_text(str(int(CORES * QUOTA_PERIOD_US)), encoding="utf-8")
+            (group / "cgroup.procs").write_text(str(process.pid), encoding="utf-8")
+            stack.callback((own / "cgroup.procs").write_text, str(process.pid), encoding="utf-8")
+        yield
+
+
+@contextlib.contextmanager
+def limited_links(cluster: Cluster) -> Iterator[None]:
+    """What each node sends, with the buffer of a switch."""
+    with contextlib.ExitStack() as stack:
+        for host in cluster.network.hosts:
+            inside = cluster.network.inside(host)
+            run(f"tc qdisc add dev eth0 root tbf rate {LINK_MBIT}mbit burst 128k latency 30ms", inside)
+            stack.callback(run, "tc qdisc delete dev eth0 root", inside)
+        yield
