@@ -157,6 +157,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports {{ $labels.kind }}."
           description: "walrus-cli status names the link."
+      - alert: WalrusOverloaded
+        expr: walrus_problems{kind="overloaded"} > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Writers wait at {{ $labels.instance }}, since it is overloaded."
+          description: "walrus-cli status names the resource and the heaviest clients."
       - alert: WalrusUnderReplicated
         expr: max by (job) (walrus_partitions_short_of_copies) > 0
         for: 10m

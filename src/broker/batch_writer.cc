@@ -22,7 +22,7 @@ class ShardWrites : public std::enable_shared_from_this<ShardWrites> {
 
   void add(std::size_t number, BatchWriter::Write write) { writes_.push_back({number, std::move(write)}); }
 
-  void execute(Broker& broker, const std::optional<std::weak_ptr<const Client>>& client, ReportResults report) {
+  void execute(Broker& broker, const std::optional<std::weak_ptr<const ClientHandle>>& client, ReportResults report) {
     report_ = std::move(report);
     missing_ = writes_.size();
     results_.reserve(missing_);
@@ -68,7 +68,7 @@ FinishedBatch finished_batch(storage::CheckedBatch batch) {
   return {.bytes = std::move(batch).take_bytes(), .conditions = conditions, .source = FrontEnd::kKafka};
 }
 
-void BatchWriter::write(std::vector<Write> writes, Done done, std::optional<std::weak_ptr<const Client>> client) {
+void BatchWriter::write(std::vector<Write> writes, Done done, std::optional<std::weak_ptr<const ClientHandle>> client) {
   if (writes.empty()) return loop_.post([done = std::move(done)]() mutable { done({}); });
   const std::size_t count = writes.size();
   std::map<std::uint32_t, std::shared_ptr<ShardWrites>> by_shard;

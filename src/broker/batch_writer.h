@@ -39,7 +39,7 @@ class BatchWriter {
   BatchWriter(io::Loop& loop, const ShardDirectory& directory) : loop_(loop), directory_(directory) {}
 
   /// `done` runs after the call has returned. Throttled batches are dropped when `client` expires.
-  void write(std::vector<Write> writes, Done done, std::optional<std::weak_ptr<const Client>> client = {});
+  void write(std::vector<Write> writes, Done done, std::optional<std::weak_ptr<const ClientHandle>> client = {});
 
  private:
   io::Loop& loop_;

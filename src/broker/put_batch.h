@@ -23,7 +23,7 @@ struct PutBatch {
   leader::AppendConditions conditions = {};
   std::vector<Waiter> waiters;                         ///< one for each record, or one for all; empty if `done` is set
   std::move_only_function<void(Result<Offset>)> done;  ///< of a finished batch
-  std::optional<std::weak_ptr<const Client>> client;
+  std::optional<std::weak_ptr<const ClientHandle>> client;
   io::Duration timeout = {};
   io::TimePoint deadline = {};
   std::uint64_t number = 0;  ///< in the order of arrival at its queue

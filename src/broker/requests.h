@@ -30,12 +30,12 @@ class RecordSink : public cursors::Requester {
   virtual void on_taken(std::uint64_t ticket, const Result<std::optional<std::string_view>>& value) = 0;
   /// Follows each run of results: they can be sent to the client now.
   virtual void flush() = 0;
-  /// As Client::is_delayed. Any thread.
+  /// As ClientHandle::is_delayed. Any thread.
   virtual void on_delayed() {}
 };
 
 /// The sender of finished batches. It lives as long as its connection.
-struct Client {
+struct ClientHandle {
   /// Set while a batch waits for a leader or a rate limit, which is no sign of overload (io/admission.h). Any thread.
   mutable std::atomic<bool> is_delayed = false;
 };
@@ -56,7 +56,7 @@ struct FinishedBatch {
   Waiter waiter = {};
   std::move_only_function<void(Result<Offset>)> done = {};
   /// When `client` expires, the batch is dropped if it still waits for the topic's rate limit or for a leader.
-  std::optional<std::weak_ptr<const Client>> client = {};
+  std::optional<std::weak_ptr<const ClientHandle>> client = {};
   bool needs_min_insync = true;         ///< refused while the partition has fewer replicas than its min.insync.replicas
   PartitionId partition = {};           ///< kTopicNotFound if the partition was re-created since; none: any
   std::optional<FrontEnd> source = {};  ///< whose traffic it counts as; none for the node's own writes

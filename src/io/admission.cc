@@ -26,6 +26,9 @@ constexpr std::size_t kSendersPerCheck = 1'000;
 constexpr Duration kQueueBreak = std::chrono::milliseconds(250);
 constexpr Duration kWindowWatchInterval = std::chrono::seconds(1);
 
+constexpr Duration kRatesFadeAfter = std::chrono::seconds(10);
+constexpr std::size_t kMaxGoneNames = 1'000;
+
 /// A stage is no longer waited for, until it has caught up, if it keeps the others idle for over a third of the time.
 constexpr unsigned kBlameOfIdleCheck = 2;
 constexpr unsigned kMaxBlame = 60;
@@ -64,7 +67,9 @@ void Admission::Sender::finish(std::uint64_t bytes, TimePoint begun) {
 }
 
 void Admission::Sender::cancel(std::uint64_t bytes) {
-  if (admission_ != nullptr) remove(bytes);
+  if (admission_ == nullptr) return;
+  remove(bytes);
+  recent_bytes_ -= std::min(recent_bytes_, bytes);
 }
 
 void Admission::Sender::leave() {
@@ -72,6 +77,9 @@ void Admission::Sender::leave() {
   if (turn_) admission_->turns_.erase(*std::exchange(turn_, std::nullopt));
   if (admission_->in_turn_ == this) admission_->in_turn_ = nullptr;
   remove(set_aside_ + in_flight_);
+  if (admission_->queue_since_ && recent_bytes_ > 0 && admission_->recent_bytes_of_gone_.size() < kMaxGoneNames) {
+    admission_->recent_bytes_of_gone_[name()] += recent_bytes_;
+  }
   std::vector<Sender*>& senders = std::exchange(admission_, nullptr)->senders_;
   senders.back()->index_ = index_;
   senders[index_] = senders.back();
@@ -98,7 +106,6 @@ bool Admission::admit_in_turn(Sender& sender, std::uint64_t bytes) {
     enqueue(sender, bytes);
     return false;
   }
-  sender.served_ += bytes;
   sender.add(bytes);
   return true;
 }
@@ -111,7 +118,9 @@ void Admission::enqueue(Sender& sender, std::uint64_t bytes) {
   queued_at_ = loop_.turn_time();
   if (queue_since_) return;
   queue_since_ = queued_at_;
-  for (Sender* const each : senders_) each->served_ = 0;
+  counted_since_ = queued_at_;
+  for (Sender* const each : senders_) each->recent_bytes_ = 0;
+  recent_bytes_of_gone_.clear();
   watch_queue();
   on_queue_();
 }
@@ -153,6 +162,7 @@ void Admission::watch_queue() {
       set_delayed_work_aside();
     }
     follow_stages();
+    fade_rates();
     if (loop_.turn_time() - queued_at_ < kQueueBreak) return watch_queue();
     queue_since_.reset();
     waits_for_stage_ = false;
@@ -199,12 +209,23 @@ void Admission::watch_window() {
   });
 }
 
-std::map<std::string, std::uint64_t> Admission::served_by_name() const {
-  std::map<std::string, std::uint64_t> served;
+void Admission::fade_rates() {
+  const Duration counted = loop_.turn_time() - counted_since_;
+  if (counted < kRatesFadeAfter) return;
+  counted_since_ += counted / 2;
+  for (Sender* const sender : senders_) sender->recent_bytes_ /= 2;
+  for (auto& [name, bytes] : recent_bytes_of_gone_) bytes /= 2;
+  std::erase_if(recent_bytes_of_gone_, [](const auto& gone) { return gone.second < kTurnBytes; });
+}
+
+std::map<std::string, double> Admission::rates() const {
+  const double seconds = std::chrono::duration<double>(std::max(loop_.now() - counted_since_, Duration(1))).count();
+  std::map<std::string, double> rates;
+  for (const auto& [name, bytes] : recent_bytes_of_gone_) rates[name] += static_cast<double>(bytes) / seconds;
   for (const Sender* const sender : senders_) {
-    if (sender->served_ > 0) served[sender->name()] += sender->served_;
+    if (sender->recent_bytes_ > 0) rates[sender->name()] += static_cast<double>(sender->recent_bytes_) / seconds;
   }
-  return served;
+  return rates;
 }
 
 }  // namespace walrus::io

@@ -54,6 +54,7 @@ class Admission {
     void add(std::uint64_t bytes) {
       if (in_flight_ == 0) progress_at_ = admission_->loop_.turn_time();
       in_flight_ += bytes;
+      recent_bytes_ += bytes;
       admission_->in_flight_ += bytes;
     }
     /// The oldest bytes in flight are done. They were admitted at `begun`.
@@ -85,9 +86,9 @@ class Admission {
     TimePoint progress_at_{};
     std::int64_t virtual_time_ = INT64_MIN;  // where its last turn has ended
     std::optional<Turns::iterator> turn_;
-    std::uint64_t wanted_ = 0;  // the bytes that it waits with
-    std::uint64_t served_ = 0;  // in its turns since Admission::queue_since_
-    std::size_t index_ = 0;     // in Admission::senders_
+    std::uint64_t wanted_ = 0;        // the bytes that it waits with
+    std::uint64_t recent_bytes_ = 0;  // admitted since Admission::counted_since_
+    std::size_t index_ = 0;           // in Admission::senders_
   };
 
   /// `loop` outlives the object.
@@ -109,8 +110,8 @@ class Admission {
   std::optional<TimePoint> queue_since() const { return queue_since_; }
   /// `began` runs when queue_since() gets a value.
   void on_queue(std::function<void()> began) { on_queue_ = std::move(began); }
-  /// The bytes that the senders got in their turns since queue_since(), by their names.
-  std::map<std::string, std::uint64_t> served_by_name() const;
+  /// The bytes a second that the senders have had in the last seconds, by their names. REQUIRES: queue_since().
+  std::map<std::string, double> rates() const;
 
  private:
   struct Stage {
@@ -129,6 +130,7 @@ class Admission {
   void watch_queue();
   void set_delayed_work_aside();
   void follow_stages();
+  void fade_rates();
   void watch_window();
 
   Loop& loop_;
@@ -147,6 +149,8 @@ class Admission {
   std::size_t next_to_check_ = 0;  // of senders_
   std::optional<TimePoint> queue_since_;
   TimePoint queued_at_{};  // when a sender was last seen waiting
+  TimePoint counted_since_{};
+  std::map<std::string, std::uint64_t> recent_bytes_of_gone_;  // of senders that have left, by name
   std::function<void()> on_queue_ = [] {};
   Timer queue_watch_;
   Timer window_watch_;

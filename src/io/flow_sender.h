@@ -17,6 +17,7 @@ class FlowSender final : public Admission::Sender {
   /// `name` and `was_delayed` are as in Admission::Sender.
   FlowSender(Admission& admission, std::string name, std::function<bool()> was_delayed = {})
       : Sender(admission), loop_(admission.loop()), name_(std::move(name)), was_delayed_(std::move(was_delayed)) {}
+  ~FlowSender() override { leave(); }  // while it has its name
 
   /// Ends when the work is admitted; finish() or cancel() must follow.
   Flow<> admitted(std::uint64_t bytes) {

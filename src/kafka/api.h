@@ -135,7 +135,7 @@ struct Caller {
   /// The current limit on the size of a Fetch response.
   std::size_t max_reply_bytes = limits::kMaxReadBytes;
   /// Expires when the connection is closed.
-  std::weak_ptr<const broker::Client> connection;
+  std::weak_ptr<const broker::ClientHandle> connection;
   /// The client has closed its side of the connection while this request waited to be admitted.
   bool has_hung_up = false;
   const access::Authorizer* authorizer = nullptr;  ///< null: everything is allowed

@@ -88,8 +88,9 @@ class Connection final : public net::ClientProtocol {
   StalledProducerWatch stalled_producer_;
   Caller caller_;
   ClientQuota quota_;
-  std::shared_ptr<const broker::Client> open_ = std::make_shared<const broker::Client>();  // gone with the connection
-  std::int16_t key_ = 0;                                                                   // of the requests in flight
+  std::shared_ptr<const broker::ClientHandle> open_ =
+      std::make_shared<const broker::ClientHandle>();  // gone with the connection
+  std::int16_t key_ = 0;                               // of the requests in flight
   std::optional<std::int16_t> next_key_;  // of the request that waits for those, or for the response budget
 };
 

@@ -61,10 +61,7 @@ void OverloadWatch::report(Problems& problems) const {
                   .cause = "it is overloaded, and writers wait for " + told.first,
                   .advice = "No record is at risk. Let the load pass, set a quota for these clients, add nodes, or " +
                             told.second + "."};
-  const std::chrono::duration<double> time = parts_.loop.now() - *since;
-  for (const auto& [name, bytes] : parts_.admission.served_by_name()) {
-    problem.writers[name] = static_cast<double>(bytes) / time.count();
-  }
+  problem.writers = parts_.admission.rates();
   problems.add(problem);
 }
 

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/code_probe.h"
 #include "base/limits.h"
 #include "storage/record_batch.h"
 
@@ -141,10 +140,7 @@ void SegmentLeader::watch_quorum(io::Duration timeout) {
     if (waiting_.empty() || ended()) return;
     const io::Duration waited = loop_.now() - progress_;
     if (waited < limits::kQuorumTimeout) return watch_quorum(limits::kQuorumTimeout - waited);
-    if (waited < limits::kSlowQuorumTimeout && quorum_makes_progress()) {
-      code_probe<"a leader waits on for replicas that are slow">();
-      return watch_quorum(limits::kHeartbeatInterval);
-    }
+    if (waited < limits::kSlowQuorumTimeout && quorum_makes_progress()) return watch_quorum(limits::kHeartbeatInterval);
     stalled_ = true;
     fail_waiting({ErrorCode::kOutcomeUnknown, "too few replicas of the segment answer"});
     if (moved_) moved_();

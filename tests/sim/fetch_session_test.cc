@@ -123,7 +123,7 @@ class SessionConsumer {
   SimNode& node_;
   io::Loop& environment_;
   const std::int32_t min_bytes_;
-  const std::shared_ptr<const broker::Client> connection_ = std::make_shared<const broker::Client>();
+  const std::shared_ptr<const broker::ClientHandle> connection_ = std::make_shared<const broker::ClientHandle>();
   std::optional<access::Authorizer> authorizer_;
   kafka::Caller caller_{.connection = connection_, .user = std::make_shared<access::Caller>()};
   Uuid topic_id_;

@@ -48,7 +48,7 @@ class SimLink final : public mirror::Link {
   io::Loop& loop_;
   SimNode& node_;  // exists as long as its loop runs
   io::SimLoop& node_loop_;
-  const std::shared_ptr<const broker::Client> connection_ = std::make_shared<const broker::Client>();
+  const std::shared_ptr<const broker::ClientHandle> connection_ = std::make_shared<const broker::ClientHandle>();
   std::shared_ptr<kafka::Caller> caller_ =
       std::make_shared<kafka::Caller>(kafka::Caller{.user = std::make_shared<access::Caller>()});
   Done done_;

@@ -61,7 +61,7 @@ class TopicWrite {
     if (batches_.empty()) co_return fail(ErrorCode::kInvalidArgument, "there is no record to write");
     Partitions targets;
     std::vector<broker::FinishedBatch> finished;
-    const auto alive = std::make_shared<broker::Client>();
+    const auto alive = std::make_shared<broker::ClientHandle>();
     for (auto& [chosen, batch] : batches_) {
       if (options.producer) batch.set_producer(*options.producer);
       const std::uint32_t records = batch.records();

@@ -270,7 +270,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
   }
 
   const Context& context_;
-  const std::weak_ptr<const broker::Client> connection_;
+  const std::weak_ptr<const broker::ClientHandle> connection_;
   const std::weak_ptr<ProduceOrder> order_;
   const std::optional<std::string> transactional_id_;
   std::optional<metadata::TransactionalProducer> producer_;  // of the transactional batches

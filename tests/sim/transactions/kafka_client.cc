@@ -7,7 +7,7 @@ namespace walrus::sim {
 
 using namespace std::chrono_literals;
 
-struct KafkaClient::Connection : broker::Client, std::enable_shared_from_this<Connection> {
+struct KafkaClient::Connection : broker::ClientHandle, std::enable_shared_from_this<Connection> {
   /// Runs in the environment, with nullopt if the node has closed the connection. It never runs if the node is gone.
   using Done = std::function<void(std::optional<std::string>)>;
 

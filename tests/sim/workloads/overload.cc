@@ -37,7 +37,7 @@ struct Capacity {
   io::Duration task_time{0};
 };
 constexpr std::array kCapacities = {
-    Capacity{.name = "disks", .record_bytes = 64'000, .disk_bytes_per_second = 8'000'000},
+    Capacity{.name = "disk", .record_bytes = 64'000, .disk_bytes_per_second = 8'000'000},
     Capacity{.name = "links", .record_bytes = 16'000, .link_bytes_per_second = 3'000'000},
     Capacity{.name = "processors", .record_bytes = 5'000, .task_time = 500us}};
 
@@ -61,7 +61,7 @@ class OverloadWorkload : public Workload {
     const std::string wrong = overload();
     producers_.clear();
     set_capacity({});
-    return wrong.empty() ? "" : fmt::format("L8: with full {}, {}", capacity_.name, wrong);
+    return wrong.empty() ? "" : fmt::format("L8: with a limit on each node's {}, {}", capacity_.name, wrong);
   }
 
   std::string check() override {
@@ -112,7 +112,18 @@ class OverloadWorkload : public Workload {
     const bool is_well = goodput >= kLeastGoodput * peak && ended_segments() == 0 && raft_term() == term &&
                          slowest <= kSlowestLightWrite;
     if (!is_well) return figures;
+    if (const Health health = health_of(cluster_); !names_only_overload(health)) return "health says: " + health.text();
     return random.chance(0.5) ? lose_node(cluster_.ids()[random.below(nodes_)], random.chance(0.5)) : "";
+  }
+
+  bool names_only_overload(const Health& health) const {
+    const auto is_overload = [](const Problem& one) { return one.kind == ProblemKind::kOverloaded; };
+    const auto names_cause = [this](const Problem& one) {
+      return one.cause.contains(capacity_.name) && one.text().contains("The heaviest: bulk-");
+    };
+    const std::vector<Problem>& problems = health.problems.list();
+    return health.nodes.empty() && std::ranges::all_of(problems, is_overload) &&
+           std::ranges::any_of(problems, names_cause);
   }
 
   std::string lose_node(NodeId node, bool freezes) {

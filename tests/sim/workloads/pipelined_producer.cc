@@ -78,7 +78,7 @@ class PipelinedProducer::Connection final : public io::Admission::Sender,
   const NodeId node_id_;
   io::SimLoop& loop_;
   io::Loop& environment_;
-  const std::shared_ptr<const broker::Client> client_ = std::make_shared<const broker::Client>();
+  const std::shared_ptr<const broker::ClientHandle> client_ = std::make_shared<const broker::ClientHandle>();
   kafka::Caller caller_{.user = std::make_shared<access::Caller>()};
   std::deque<KafkaRequest> socket_;
   bool is_closed_ = false;

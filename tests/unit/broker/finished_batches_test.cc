@@ -34,7 +34,7 @@ class FinishedBatches : public BrokerTest {
   }
   /// Sends a batch through node `at`. Returns the slot in which its answer will come.
   std::uint64_t send(std::size_t at, std::uint32_t records, const std::optional<ProducerStamp>& producer = {},
-                     std::optional<std::weak_ptr<const Client>> owner = {}, const std::string& topic = "logs") {
+                     std::optional<std::weak_ptr<const ClientHandle>> owner = {}, const std::string& topic = "logs") {
     const std::uint64_t slot = next_slot_++;
     auto written = [client = client_, slot](const Result<Offset>& first) {
       client->answers[slot] = first ? std::to_string(first->value()) : error_text(first.error().code);
@@ -111,11 +111,12 @@ TEST_F(FinishedBatches, GetTypedErrors) {
 
 TEST_F(FinishedBatches, AreDroppedWhenTheTopicIsSlowAndTheirClientIsGone) {
   limit_bytes_per_second("logs", 100);
-  auto client = std::make_shared<Client>();
+  auto client = std::make_shared<ClientHandle>();
   for (int i = 0; i < 20; ++i) send(1, 1, {}, client);
   settle();
   client.reset();
-  const std::uint64_t next = send(1, 1, {}, client_);
+  const auto staying = std::make_shared<ClientHandle>();
+  const std::uint64_t next = send(1, 1, {}, staying);
   for (int i = 0; i < 40; ++i) settle(), world_.run_for(100ms);  // enough for 5 batches
   EXPECT_NE(reply(next), "(none)");
   EXPECT_LT(stored().size(), 6u);

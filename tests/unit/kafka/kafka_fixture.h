@@ -90,7 +90,7 @@ class KafkaTest : public broker::BrokerTest {
                    .partition_states = partition_states_,
                    .self = NodeId(1),
                    .options = {.address = "host1:9092"}};
-  std::shared_ptr<const broker::Client> connection_ = std::make_shared<const broker::Client>();
+  std::shared_ptr<const broker::ClientHandle> connection_ = std::make_shared<const broker::ClientHandle>();
   Caller caller_{.address = "127.0.0.1",
                  .client_id = "test",
                  .connection = connection_,

@@ -78,6 +78,17 @@ TEST_F(KafkaRecords, WithoutAcksGetNoResponseUnlessTheyAreRefused) {
   EXPECT_EQ(fetch(0).high_watermark, 1);
 }
 
+TEST_F(KafkaRecords, WhoseClientHasHungUpWhileTheyWaitedAreWrittenOnlyWithoutAcks) {
+  caller_.has_hung_up = true;
+  const std::string good = batch({"a"});
+  ProduceRequest request{.acks = -1,
+                         .topics = {{.name = "logs", .partitions = {{.index = 0, .records = Bytes{good}}}}}};
+  EXPECT_THAT(std::string(send(0, 7, write_message(request, 7, false))), testing::StartsWith("closed"));
+  request.acks = 0;
+  EXPECT_EQ(send(0, 7, write_message(request, 7, false)), "");
+  EXPECT_EQ(fetch(0).high_watermark, 1);
+}
+
 TEST_F(KafkaRecords, OfATransactionWaitForTheUpgradeOfAllNodes) {
   const auto response = ask<InitProducerIdResponse>(22, 1, InitProducerIdRequest{.transactional_id = "t"});
   EXPECT_EQ(response.error, KafkaError::kCoordinatorNotAvailable);

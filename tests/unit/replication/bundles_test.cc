@@ -26,8 +26,11 @@ class Bundles : public testing::Test {
     });
     bundler_.enable();
     for (std::size_t index = 0; index < kSegments; ++index) {
-      const SegmentLeader::Replicas replicas{
-          .epoch = Epoch(5), .nodes = {NodeId(1), NodeId(2)}, .self = NodeId(1), .bundler = &bundler_};
+      const SegmentLeader::Replicas replicas{.epoch = Epoch(5),
+                                             .nodes = {NodeId(1), NodeId(2)},
+                                             .self = NodeId(1),
+                                             .bundler = &bundler_,
+                                             .windows = &windows_};
       leaders_.push_back(
           std::make_unique<SegmentLeader>(loop_, transport_, **store_.open_segment(key(index), Offset(0)), replicas));
     }
@@ -66,6 +69,8 @@ class Bundles : public testing::Test {
   testing_fakes::FakeStore follower_store_;
   ReplicaTable replicas_{follower_store_, [](storage::SegmentKey, Epoch) {}};
   Bundler bundler_{loop_, transport_};
+  io::Admission writes_{loop_, {.target = limits::kWriteDelayTarget, .max_bytes = limits::kMiB}};
+  FollowerWindows windows_{writes_};
   std::size_t calls_ = 0;
   std::size_t acknowledged_ = 0;
   std::size_t failed_ = 0;
@@ -87,6 +92,22 @@ TEST_F(Bundles, AreNotOvertakenByALargeBatch) {
   append(3, 100'000);
   EXPECT_EQ(settle(), 2U) << "a gap would take more";
   EXPECT_EQ(acknowledged_, kSegments + 1);
+}
+
+TEST_F(Bundles, ALeaderWaitsAsLongAsItsFollowerStoresTheRecordsOfOtherSegments) {
+  append(0, 10'000);
+  for (int round = 0; round < 15; ++round) {
+    append(1);
+    world_.run_ready();
+    store_.sync();
+    follower_store_.find(key(1))->sync();
+    world_.run_for(limits::kQuorumTimeout / 5);
+  }
+  EXPECT_EQ(acknowledged_, 15U);
+  EXPECT_FALSE(leaders_[0]->stalled());
+  world_.run_for(limits::kQuorumTimeout);
+  EXPECT_TRUE(leaders_[0]->stalled());
+  EXPECT_EQ(failed_, 1U);
 }
 
 TEST_F(Bundles, HaveAnOutcomeForEachPart) {
