@@ -22,7 +22,7 @@ io::Flow<Result<Offset>> write_when_admitted(Broker& broker, std::string partiti
     broker.write(partition, std::move(batch));
     broker.flush();
   });
-  sender.finish(bytes, begun);
+  sender.finish(bytes, broker.loop().turn_time() - begun);
   co_return first;
 }
 

@@ -53,13 +53,13 @@ std::uint64_t Admission::Sender::remove(std::uint64_t bytes) {
   return bytes;
 }
 
-void Admission::Sender::finish(std::uint64_t bytes, TimePoint begun) {
+void Admission::Sender::finish(std::uint64_t bytes, Duration latency) {
   if (admission_ == nullptr) return;
   Admission& admission = *admission_;
-  progress_at_ = admission.loop_.turn_time();
+  has_progress_ = true;
   const std::uint64_t done = remove(bytes);
   if (done == 0) return;
-  admission.latency_ = progress_at_ - begun;
+  admission.latency_ = latency;
   admission.window_.on_done(done, admission.in_flight_ + done, admission.latency_);
   if (admission.window_.bytes() != DelayWindow::kFirstBytes && !admission.window_watch_.armed()) {
     admission.watch_window();
@@ -175,6 +175,7 @@ void Admission::set_delayed_work_aside() {
   for (std::size_t left = std::min(senders_.size(), kSendersPerCheck); left > 0; --left) {
     next_to_check_ = (next_to_check_ + 1) % senders_.size();
     Sender& sender = *senders_[next_to_check_];
+    if (std::exchange(sender.has_progress_, false)) sender.progress_at_ = now;
     if (sender.in_flight_ == 0 || !(sender.was_delayed() || now - sender.progress_at_ > patience)) continue;
     sender.set_aside_ += sender.in_flight_;
     in_flight_ -= std::exchange(sender.in_flight_, 0);

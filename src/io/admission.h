@@ -52,13 +52,13 @@ class Admission {
     }
     /// Counts work without asking, for work that turns out larger than was admitted.
     void add(std::uint64_t bytes) {
-      if (in_flight_ == 0) progress_at_ = admission_->loop_.turn_time();
+      if (in_flight_ == 0) has_progress_ = true;
       in_flight_ += bytes;
       recent_bytes_ += bytes;
       admission_->in_flight_ += bytes;
     }
-    /// The oldest bytes in flight are done. They were admitted at `begun`.
-    void finish(std::uint64_t bytes, TimePoint begun);
+    /// The oldest bytes in flight are done. They were admitted `latency` ago.
+    void finish(std::uint64_t bytes, Duration latency);
     /// As finish(), for work that has failed or was not begun.
     void cancel(std::uint64_t bytes);
     /// Gives up its turn and its work. Only finish(), cancel() and leave() may follow, which do nothing then.
@@ -83,6 +83,7 @@ class Admission {
     std::uint64_t in_flight_ = 0;  // without set_aside_
     std::uint64_t set_aside_ = 0;
     std::uint64_t overdraft_ = 0;  // the part of in_flight_ that was admitted beyond the window
+    bool has_progress_ = false;    // since the last check, which saves reading the clock for each piece of work
     TimePoint progress_at_{};
     std::int64_t virtual_time_ = INT64_MIN;  // where its last turn has ended
     std::optional<Turns::iterator> turn_;

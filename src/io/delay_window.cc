@@ -32,11 +32,12 @@ void DelayWindow::learn(std::uint64_t done, std::uint64_t in_flight, Duration la
   }
 }
 
-/// Only work that had the smallest window to itself can raise the target. Otherwise a queue would raise its own limit.
+/// Only work that had about the smallest window to itself can raise the target. Otherwise a queue would raise its own
+/// limit.
 void DelayWindow::move_target(std::uint64_t done, std::uint64_t in_flight, Duration latency) {
   const auto excess = kTargetOverLatency * latency - target_;
   const bool rises = excess > Duration(0);
-  if (rises && (bytes_ > std::max(done, kMinBytes) || in_flight < bytes_)) return;
+  if (rises && (bytes_ > std::max(done, 2 * kMinBytes) || in_flight < bytes_)) return;
   const double share = static_cast<double>(done) / static_cast<double>(in_flight);
   target_ += std::chrono::duration_cast<Duration>(excess * share * (rises ? kTargetRiseGain : 1));
   target_ = std::clamp(target_, options_.target, kMaxTarget);

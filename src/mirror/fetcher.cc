@@ -299,9 +299,9 @@ Status Fetcher::append_one(const CopyPtr& copy, const ConvertedBatch& batch,
   *context_.bytes_in_flight += bytes->size();
   sender_->add(bytes->size());
   auto done = [weak = std::weak_ptr(copy), in_call = std::weak_ptr(at_once), in_flight = context_.bytes_in_flight,
-               size = bytes->size(), end = batch.end, sender = std::weak_ptr(sender_),
+               size = bytes->size(), end = batch.end, sender = std::weak_ptr(sender_), &loop = context_.loop,
                begun = context_.loop.turn_time()](const Result<Offset>& first) {
-    if (const auto admitted = sender.lock()) admitted->finish(size, begun);
+    if (const auto admitted = sender.lock()) admitted->finish(size, loop.turn_time() - begun);
     *in_flight -= size;
     const CopyPtr alive = weak.lock();
     if (!alive) return;

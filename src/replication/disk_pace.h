@@ -19,6 +19,8 @@ class DiskPace {
 
   /// The high watermark or the leader's own durable end has moved. True once each time that the disk is found slow.
   bool moved(Offset high_watermark, Offset durable, io::TimePoint now);
+  /// How long the leader's disk took for the last append that was followed.
+  io::Duration latency() const { return latency_; }
 
  private:
   struct Append {
@@ -30,6 +32,7 @@ class DiskPace {
   std::optional<Append> followed_;
   unsigned slow_appends_ = 0;  // halved by each append that is not slow: followers have bad moments, too
   io::TimePoint slow_since_{};
+  io::Duration latency_{0};
 };
 
 }  // namespace walrus::replication

@@ -154,7 +154,7 @@ void FollowerLink::on_response(Sent sent, const Result<ReplicateResponse>& respo
   acknowledged_ = response && response->verdict == ReplicateResponse::Verdict::kAck;
   if (acknowledged_) {
     const io::TimePoint now = loop_.turn_time();
-    sender_.finish(sent.bytes, now - std::chrono::microseconds(microseconds_of(now) - sent.at_us));
+    sender_.finish(sent.bytes, std::chrono::microseconds(microseconds_of(now) - sent.at_us));
     if (sent.bytes > 0) window_->acknowledged_at = now;
     delay_.reset();
     replica_failed_ = false;

@@ -29,6 +29,11 @@ class FollowerWindows {
   /// `writes` admits the shard's clients, and outlives the object.
   explicit FollowerWindows(io::Admission& writes) : writes_(writes) {}
 
+  /// Writers have waited for a while. Then the slowest disk has a queue, even if it is only a little slower.
+  bool is_overloaded() const {
+    return writes_.queue_since() && writes_.loop().now() - *writes_.queue_since() >= 2 * limits::kSlowAfter;
+  }
+
   std::shared_ptr<FollowerWindow> of(NodeId follower) {
     std::shared_ptr<FollowerWindow>& window = windows_[follower];
     if (window) return window;

@@ -76,9 +76,9 @@ Status SegmentLeader::append(std::string& batch, std::uint32_t records, AppendDo
   }
   WALRUS_ASSERT(segment_.end() == first + records, "a batch takes as many offsets as its writer says");
   wait({.first = first, .end = segment_.end(), .done = std::move(done)});
-  for (const auto& link : links_) link->appended(first, shared);
   if (links_.empty()) return {};
-  pace_.appended(end(), loop_.turn_time());
+  pace_.appended(end(), waiting_.back().since);
+  for (const auto& link : links_) link->appended(first, shared);
   if (!follower_timeout_.armed()) watch_followers();
   return {};
 }
@@ -95,7 +95,7 @@ void SegmentLeader::when_committed(Offset end, io::Done done) {
 }
 
 void SegmentLeader::wait(Waiting waiting) {
-  waiting.since = loop_.turn_time();
+  if (!links_.empty()) waiting.since = loop_.turn_time();  // a lone replica has no use for the time
   if (waiting_.empty()) progress_ = waiting.since;
   waiting_.push_back(std::move(waiting));
   if (!links_.empty() && !timeout_.armed()) watch_quorum(limits::kQuorumTimeout);
@@ -125,7 +125,7 @@ void SegmentLeader::on_ack(std::size_t replica, Offset durable_end) {
 void SegmentLeader::release_committed() {
   if (ended() || !opened_) return;
   if (high_watermark() == end()) stalled_ = false;
-  if (!waiting_.empty() && waiting_.front().end <= high_watermark()) progress_ = loop_.turn_time();
+  if (!links_.empty() && !waiting_.empty() && waiting_.front().end <= high_watermark()) progress_ = loop_.turn_time();
   while (!waiting_.empty() && waiting_.front().end <= high_watermark()) {
     Waiting committed = std::move(waiting_.front());
     waiting_.pop_front();
@@ -174,6 +174,9 @@ void SegmentLeader::watch_followers() {
 
 void SegmentLeader::watch_own_disk() {
   if (!pace_.moved(high_watermark(), segment_.durable_end(), loop_.turn_time())) return;
+  // The other leaders keep a queue of about FollowerWindow::kTarget on a disk that they wait for.
+  const bool is_overloaded = replicas_.windows != nullptr && replicas_.windows->is_overloaded();
+  if (is_overloaded && pace_.latency() < 3 * FollowerWindow::kTarget) return;
   loop_.post(guard_.wrap([this] {
     lagging_ = {replicas_.self};
     if (lags_) lags_();

@@ -43,6 +43,12 @@ TEST(ClusterSim, APartitionHasOneOwnerAndNoRecordIsDoneWithoutAnAcknowledgement)
   }
 }
 
+TEST(ClusterSim, FullDisksLinksOrProcessorsOnlyMakeWritersWait) {
+  for (const std::uint64_t seed : {6, 1, 11}) {
+    EXPECT_EQ(run_chaos({.seed = seed, .nodes = 3, .duration = 1s, .workloads = {"overload"}}).wrong, "") << seed;
+  }
+}
+
 TEST(ClusterSim, AllWorkloadsRunTogether) {
   const ChaosReport report = run_chaos({.seed = 8, .duration = 15s, .workloads = {"all"}});
   EXPECT_EQ(report.wrong, "");

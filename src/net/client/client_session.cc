@@ -236,6 +236,12 @@ void ClientSession::schedule() {
   group_.schedule(shared_from_this());
 }
 
+void ClientSession::note_completions(io::TimePoint now) {
+  responses_.timer().end_run(now);
+  const ResponseQueue::Written written = responses_.take_written();
+  if (written.bytes != 0 && admission_) admission_->finish(written.bytes, now - written.begun);
+}
+
 void ClientSession::turn() {
   scheduled_ = false;
   if (closed()) return;
@@ -243,9 +249,6 @@ void ClientSession::turn() {
   write_output();
   if (response_reservation_.used()) {
     response_reservation_.release_if_done();  // other sessions have their turn before the next FETCH
-  }
-  if (const auto written = responses_.take_written(); written.bytes != 0 && admission_) {
-    admission_->finish(written.bytes, written.begun);
   }
   resume_input();
 }

@@ -70,6 +70,8 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   void close();
 
   // For the group.
+  /// Measures the requests that have completed. Precedes a scheduled turn().
+  void note_completions(io::TimePoint now);
   /// Writes, and resumes input that was blocked.
   void turn();
   void on_access_change() { protocol_->on_access_change(); }

@@ -118,7 +118,7 @@ void SessionGroup::schedule(std::shared_ptr<ClientSession> session) {
 void SessionGroup::run_scheduled() {
   running_.swap(scheduled_);
   const io::TimePoint now = options_.loop != nullptr ? options_.loop->now() : RequestTimer::kUntimed;
-  for (const auto& session : running_) session->responses().timer().end_run(now);
+  for (const auto& session : running_) session->note_completions(now);
   for (const auto& session : running_) session->turn();
   running_.clear();
 }

@@ -34,6 +34,7 @@ void PeerConnection::start(Events events) {
   events_ = std::make_shared<const Events>(std::move(events));
   socket_->start();
   socket_->limit_unsent(kMaxUnsentSocketBytes);
+  measured_at_ = loop_.now();
   arm_tick();
   await_readable();
 }

@@ -57,7 +57,7 @@ class PipelinedProducer::Connection final : public io::Admission::Sender,
       auto done = [self = shared_from_this(), request,
                    begun = loop_.now()](const Result<std::vector<SharedBytes>>& pieces) {
         if (!pieces) return;  // the node is gone
-        self->finish(request->body.size(), begun);
+        self->finish(request->body.size(), self->loop_.now() - begun);
         self->respond(request, *pieces);
         if (!self->socket_.empty() && !self->is_waiting()) self->loop_.post([self] { self->on_turn(); });
       };

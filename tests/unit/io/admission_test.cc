@@ -51,7 +51,7 @@ class Client final : public Admission::Sender {
       on_admitted();
       std::erase_if(timers_, [](const Timer& timer) { return !timer.armed(); });
       timers_.push_back(loop_.after(resource_.time_of(bytes_, loop_.now()), [this, begun = loop_.now()] {
-        finish(bytes_, begun);
+        finish(bytes_, loop_.now() - begun);
         done_bytes += bytes_;
         longest_gap = std::max(longest_gap, loop_.now() - std::exchange(done_at_, loop_.now()) - pause_);
         timers_.push_back(loop_.after(pause_, [this] {
@@ -187,8 +187,8 @@ class LaterStage final : public Admission::Sender {
  private:
   void on_turn() override {
     for (; backlog > 0 && admit(kBytes); --backlog) {
-      timers_.push_back(
-          loop_.after(resource_.time_of(kBytes, loop_.now()), [this, begun = loop_.now()] { finish(kBytes, begun); }));
+      timers_.push_back(loop_.after(resource_.time_of(kBytes, loop_.now()),
+                                    [this, begun = loop_.now()] { finish(kBytes, loop_.now() - begun); }));
     }
   }
   Loop& loop_;
@@ -225,7 +225,7 @@ TEST(Admission, MayEndBeforeItsSenders) {
   ASSERT_TRUE(client.is_waiting());
   admission.reset();
   EXPECT_FALSE(client.is_waiting());
-  client.finish(1'000'000, world.now());
+  client.finish(1'000'000, 1s);
 }
 
 }  // namespace
