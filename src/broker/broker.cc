@@ -26,12 +26,9 @@ constexpr std::chrono::milliseconds kMaxWakeTime{5};
 constexpr std::chrono::milliseconds kWakePause{200};
 constexpr std::chrono::milliseconds kHandOverPause{20};
 
-/// The metadata level from which all nodes understand bundles.
-constexpr std::uint32_t kBundleLevel = 8;
-
 void follow_level(const metadata::View& view, storage::ShardStore& store, replication::Bundler& bundler) {
   if (view.level() >= metadata::kWalBypassLevel) store.enable_wal_bypass();
-  if (view.level() >= kBundleLevel) bundler.enable();
+  if (view.level() >= replication::kBundleLevel) bundler.enable();
 }
 
 }  // namespace
@@ -54,7 +51,7 @@ Broker::Broker(io::Loop& loop, storage::ShardStore& store, metadata::MetadataCli
           .metadata = metadata,
           .transport = transport,
           .bundler = &bundler_,
-          .follower_windows = &follower_windows_,
+          .writes = admission_,
           .reader = reader_,
           .producers = producers_,
           .transactions = transaction_changes_,

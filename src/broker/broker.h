@@ -164,7 +164,6 @@ class Broker {
   Compressor compressor_{loop_, options_.helper};
   io::Admission admission_{loop_, {.target = limits::kWriteDelayTarget, .max_bytes = limits::kMaxClientBytes}};
   replication::Bundler bundler_;
-  replication::FollowerWindows follower_windows_{admission_};
   leader::LeaderTable leaders_;
   leader::TransactionWatch transaction_watch_{loop_, metadata_, leaders_, std::bind_front(&Broker::leads, this)};
   replication::ReplicaTable replicas_;

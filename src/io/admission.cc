@@ -171,12 +171,12 @@ void Admission::watch_queue() {
 
 void Admission::set_delayed_work_aside() {
   const TimePoint now = loop_.turn_time();
-  const Duration patience = std::max(kStuckAfter, kStuckAfterLatencies * latency_);
+  const Duration timeout = std::max(kStuckAfter, kStuckAfterLatencies * latency_);
   for (std::size_t left = std::min(senders_.size(), kSendersPerCheck); left > 0; --left) {
     next_to_check_ = (next_to_check_ + 1) % senders_.size();
     Sender& sender = *senders_[next_to_check_];
     if (std::exchange(sender.has_progress_, false)) sender.progress_at_ = now;
-    if (sender.in_flight_ == 0 || !(sender.was_delayed() || now - sender.progress_at_ > patience)) continue;
+    if (sender.in_flight_ == 0 || !(sender.was_delayed() || now - sender.progress_at_ > timeout)) continue;
     sender.set_aside_ += sender.in_flight_;
     in_flight_ -= std::exchange(sender.in_flight_, 0);
     overdraft_ -= std::exchange(sender.overdraft_, 0);

@@ -28,7 +28,7 @@ struct LeaderContext {
   metadata::MetadataClient& metadata;
   io::Transport& transport;
   replication::Bundler* bundler = nullptr;
-  replication::FollowerWindows* follower_windows = nullptr;
+  io::Admission& writes;  ///< of the shard's clients
   sealed::SealedReader& reader;
   producers::ShardProducers& producers;
   transactions::ChangeProposer& transactions;
@@ -41,6 +41,8 @@ struct LeaderContext {
   /// Called when this node begins to lead a segment that it may have followed so far.
   std::function<void(storage::SegmentKey)> stop_following = [](storage::SegmentKey) {};
   std::shared_ptr<AppendOutcomes> outcomes = std::make_shared<AppendOutcomes>(loop, metadata);
+  std::shared_ptr<replication::FollowerWindows> follower_windows =
+      std::make_shared<replication::FollowerWindows>(writes);
   std::shared_ptr<RollBackoff> backoff = std::make_shared<RollBackoff>(loop);
 };
 

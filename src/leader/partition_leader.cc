@@ -63,7 +63,7 @@ PartitionLeader::PartitionLeader(const LeaderContext& context, const metadata::P
                .commit_times = &context.options.counters->replications,
                .identical = partition.last().transferred(),
                .bundler = context.bundler,
-               .windows = context.follower_windows,
+               .windows = context.follower_windows.get(),
                .store = &context.store}),
       producers_(context.producers, segment.key()),
       transactions_(context.loop, context.metadata, producers_, context.transactions,

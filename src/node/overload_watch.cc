@@ -45,7 +45,9 @@ void OverloadWatch::sample(io::Duration lateness) {
   const metadata::ViewPtr view = parts_.metadata.view();
   const auto is_backlogged = [this](NodeId node) { return parts_.transport.is_backlogged(node); };
   note(full_.processor, is_late);
-  note(full_.disk, !is_late && parts_.store.is_disk_busy(kQueuedWrite));
+  const io::TimePoint now = parts_.loop.now();
+  const bool log_has_queue = now - parts_.store.writing_since().value_or(now) >= kQueuedWrite;
+  note(full_.disk, !is_late && (log_has_queue || parts_.store.awaits_segment_writes()));
   note(full_.network, !is_late && std::ranges::any_of(std::views::keys(view->nodes()), is_backlogged));
 }
 

@@ -8,6 +8,7 @@
 // Loop thread only.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -22,6 +23,9 @@ class Replicate;
 }
 
 namespace walrus::replication {
+
+/// The metadata level from which all nodes understand bundles.
+inline constexpr std::uint32_t kBundleLevel = 8;
 
 class Bundler {
  public:

@@ -36,6 +36,16 @@ std::string LastAddresses::host_to_bind(const std::string& host) {
   return last->second;
 }
 
+std::shared_ptr<net::KnownAddresses> LastAddresses::of_peers(io::Loop& loop, bool is_test_copy) {
+  auto known =
+      std::make_shared<net::KnownAddresses>([this, &loop](const std::string& name, const std::string& address) {
+        loop.post([=, this] { note(name, address); });
+      });
+  if (is_test_copy) return known;
+  for (const auto& [name, address] : addresses_) known->note_caller(name, address);
+  return known;
+}
+
 void LastAddresses::note(const std::string& name, const std::string& address) {
   if (addresses_.size() >= kMaxNames && !addresses_.contains(name)) addresses_.erase(addresses_.begin());
   if (std::exchange(addresses_[name], address) == address) return;

@@ -63,7 +63,6 @@ class Server {
   // Starting, in this order.
   Status lock_directory();
   Status bind_ports();
-  std::shared_ptr<net::KnownAddresses> recall_addresses();
   Status open_node();
   Status open_bucket(const metadata::View* stored);
   Status open_shards();

@@ -68,34 +68,19 @@ Status Server::lock_directory() {
 Status Server::bind_ports() {
   WALRUS_ASSIGN(security_, NodeSecurity::open(config_));
   security_->start_providers(disk_);
-  LastAddresses& addresses = last_addresses_.emplace(disk_, config_.node_directory(), system_names());
-  WALRUS_ASSIGN(peer_port_,
-                net::TcpAcceptor::open(loop_.context(), addresses.host_to_bind(config_.raft_host), config_.raft_port));
-  WALRUS_ASSIGN(client_port_,
-                net::TcpAcceptor::bind(loop_.context(), addresses.host_to_bind(config_.listening_client_host()),
-                                       config_.client_port));
+  LastAddresses& last = last_addresses_.emplace(disk_, config_.node_directory(), system_names());
+  WALRUS_ASSIGN(peer_port_, last.open(loop_, config_.raft_host, config_.raft_port));
+  WALRUS_ASSIGN(client_port_, last.bind(loop_, config_.listening_client_host(), config_.client_port));
   if (config_.admin_port != 0) {
-    WALRUS_ASSIGN(admin_port_, net::TcpAcceptor::open(loop_.context(), addresses.host_to_bind(config_.admin_host),
-                                                      config_.admin_port));
+    WALRUS_ASSIGN(admin_port_, last.open(loop_, config_.admin_host, config_.admin_port));
   }
   WALRUS_ASSIGN(kafka_listeners_, kafka_listeners(config_));
   for (const KafkaListener& listener : kafka_listeners_) {
-    WALRUS_ASSIGN(auto acceptor,
-                  net::TcpAcceptor::bind(loop_.context(), addresses.host_to_bind(listener.host), listener.port));
-    kafka_acceptors_.push_back(std::move(acceptor));
+    WALRUS_ASSIGN(kafka_acceptors_.emplace_back(), last.bind(loop_, listener.host, listener.port));
   }
   peer_address_ = config_.peer_address(peer_port_->port());
   client_address_ = net::join_address(config_.advertised_client_host(), client_port_->port());
   return {};
-}
-
-std::shared_ptr<net::KnownAddresses> Server::recall_addresses() {
-  auto known = std::make_shared<net::KnownAddresses>([this](const std::string& name, const std::string& address) {
-    loop_.post([=, this] { last_addresses_->note(name, address); });
-  });
-  if (!test_copy_.empty()) return known;  // the addresses are those of its original
-  for (const auto& [name, address] : last_addresses_->all()) known->note_caller(name, address);
-  return known;
 }
 
 Status Server::open_node() {
@@ -114,7 +99,7 @@ Status Server::open_node() {
       .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); },
       .tls = security_->certificates().calls_nodes(),
       .former = &former_addresses_,
-      .known_addresses = recall_addresses(),
+      .known_addresses = last_addresses_->of_peers(loop_, !test_copy_.empty()),
       .on_corrupt_frame =
           [this](NodeId from) { loop_.post([this, from] { node_->links().note_corrupt_frame(from); }); }};
   transport_ = std::make_unique<net::PeerTransport>(loop_, self, peers);

@@ -185,10 +185,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
     return flushing;
   }
 
-  bool is_disk_busy(io::Duration age) const override {
-    const io::TimePoint now = context_->loop.now();
-    return flusher_.is_awaited() || now - wal_.writing_since().value_or(now) >= age;
-  }
+  bool awaits_segment_writes() const override { return flusher_.is_awaited(); }
   io::TimePoint written_at() const override { return wal_.written_at(); }
   std::optional<io::TimePoint> writing_since() const override { return wal_.writing_since(); }
 

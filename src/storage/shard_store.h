@@ -98,8 +98,8 @@ class ShardStore {
   virtual Status retry_writes() { return {}; }
   /// When the oldest write of the WAL that is in flight was started.
   virtual std::optional<io::TimePoint> writing_since() const { return std::nullopt; }
-  /// Appends wait for the disk: for a write of the WAL that is older than `age`, or for one of a segment's file.
-  virtual bool is_disk_busy(io::Duration /*age*/) const { return false; }
+  /// Appends that bypass the WAL wait for writes of their segments' files.
+  virtual bool awaits_segment_writes() const { return false; }
   /// When a write of the WAL has last completed.
   virtual io::TimePoint written_at() const { return io::TimePoint::min(); }
 

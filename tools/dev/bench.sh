@@ -83,6 +83,15 @@ bench_cluster() {
     --programs "$(bench_program walrusd)" "$(bench_program walrus-cli)" "$(bench_program walrus-bench)"
 }
 
+bench_overload() {
+  ensure_deps test links
+  local each programs=(walrusd walrus-cli walrus-bench emulated-volume) paths=()
+  bench_build "${programs[@]}"
+  for each in "${programs[@]}"; do paths+=("$(bench_program "$each")"); done
+  PYTHONPATH="$ROOT/tools/dev:$ROOT/tests/links:$ROOT/tests/harness:$ROOT/tests/differential" \
+    /usr/bin/python3 -B "$ROOT/tests/overload/benchmark.py" "$@" --directory "$BUILD_ROOT" --programs "${paths[@]}"
+}
+
 # bench_script <name> [arguments…]
 bench_script() {
   local name=$1
@@ -91,11 +100,6 @@ bench_script() {
   case $name in
     curves) programs+=(metadata_benchmark) ;;
     kafka) programs+=(kafka-load emulated-volume) ;;
-    overload)
-      ensure_deps test links
-      programs+=(walrus-cli emulated-volume)
-      export PYTHONPATH="$ROOT/tests/links:$ROOT/tests/harness:$ROOT/tests/differential"
-      ;;
     mirror | start) programs=(walrusd) ;;
     state) programs+=(add_evicted_segments) ;;
   esac
@@ -110,7 +114,7 @@ dev_bench() {
     shift
   fi
   case ${1:-} in
-    compare | curves | flame | groups | kafka | mirror | overload | partitions | start | state | year)
+    compare | curves | flame | groups | kafka | mirror | partitions | start | state | year)
       bench_script "$@"
       return
       ;;
@@ -120,9 +124,8 @@ dev_bench() {
       bench_budget "$@"
       return
       ;;
-    cluster)
-      shift
-      bench_cluster "$@"
+    cluster | overload)
+      "bench_$1" "${@:2}"
       return
       ;;
   esac

@@ -1,14 +1,11 @@
 #include "net/client/client_session.h"
 
 #include <boost/asio/error.hpp>
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <span>
 #include <utility>
 
-#include "base/log.h"
-#include "base/refusal_log.h"
 #include "net/client/session_group.h"
 
 namespace walrus::net {
@@ -26,13 +23,12 @@ constexpr std::size_t kKeptInputBytes = 2 * limits::kClientReadBytes;
 ClientSession::ClientSession(SessionGroup& group, boost::asio::ip::tcp::socket socket, const TlsPort* tls)
     : group_(group),
       id_(group.next_connection_id()),
-      tls_(tls),
       socket_(std::move(socket)),
+      opening_(group, *this, socket_, tls),
       large_frame_(group, *this),
       response_reservation_(group, *this),
       throttle_(group.context(), group.options().bytes_per_second),
       accepted_(group.sweep_number()),
-      login_from_(accepted_),
       last_read_(group.sweep_number()),
       last_write_(group.sweep_number()) {
   responses_.timer().use_clock_of(group.options().loop);
@@ -41,39 +37,14 @@ ClientSession::ClientSession(SessionGroup& group, boost::asio::ip::tcp::socket s
 
 void ClientSession::start() {
   socket_.start();
-  undecided_ = tls_ != nullptr;
   await_readable();
 }
 
 void ClientSession::refuse(const Error& error) {
-  if (tls_ != nullptr && !introduced_) {
-    refusal_ = error;
-    return start();
-  }
+  if (opening_.defers_refusal(error)) return start();
   end();
   start();
   protocol_->refuse(error);
-}
-
-bool ClientSession::open_connection() {
-  const Socket::Opening opening = socket_.open_as(*tls_);
-  if (opening == Socket::Opening::kTooShort) {
-    await_readable();
-    return false;
-  }
-  undecided_ = false;
-  if (opening == Socket::Opening::kTls && refusal_) {  // an error message is not worth a handshake
-    close();
-    return false;
-  }
-  if (opening == Socket::Opening::kPlainRefused && !refusal_) {
-    refusal_ = {ErrorCode::kNotAllowed, "this port takes TLS connections only"};
-    log_refusal(fmt::format("client {}: it does not speak TLS, which this port requires", client_address()));
-  }
-  if (!refusal_) return true;
-  end();
-  protocol_->refuse(*refusal_);
-  return true;
 }
 
 void ClientSession::end() {
@@ -93,7 +64,7 @@ bool ClientSession::within_limits(bool reads) const {
 }
 
 bool ClientSession::wants_input() const {
-  return phase_ == Phase::kLingering || (open() && !blocked_ && !awaits_handshake_turn_ && !throttle_.pausing());
+  return phase_ == Phase::kLingering || (open() && !blocked_ && !opening_.awaits_turn() && !throttle_.pausing());
 }
 
 void ClientSession::await_readable() {
@@ -105,22 +76,8 @@ void ClientSession::await_readable() {
 
 void ClientSession::on_readable() {
   used_ = true;
-  if (undecided_ && !open_connection()) return;
-  if (!introduced_ && open() && socket_.is_in_handshake()) {
-    if (io::SlowLane* const lane = group_.handshake_lane(!has_begun_handshake_)) return shake_hands_in_turn(*lane);
-  }
-  read_requests();
-}
-
-void ClientSession::shake_hands_in_turn(io::SlowLane& lane) {
-  awaits_handshake_turn_ = true;
-  lane.add(weak_from_this(), [this] {
-    const auto keep_alive = shared_from_this();
-    awaits_handshake_turn_ = false;
-    if (!std::exchange(has_begun_handshake_, true) && socket_.other_side_has_ended()) close();
-    if (!closed()) read_requests();
-    return true;
-  });
+  if (!opening_.detect_tls()) return end_turn();
+  if (!opening_.defers_read(&ClientSession::read_requests)) read_requests();
 }
 
 void ClientSession::read_requests() {
@@ -143,7 +100,7 @@ bool ClientSession::receive() {
   const std::size_t size = socket_.read(std::span(buffer).first(max_size), error);
   if (Socket::would_block(error)) {
     // The last message of a handshake gets no response, and the client's first request may wait for its TCP ACK.
-    if (!introduced_ && socket_.secured()) socket_.acknowledge_now();
+    if (!opening_.is_introduced() && socket_.secured()) socket_.acknowledge_now();
     return false;
   }
   if (error && error == boost::asio::error::eof && open()) {
@@ -151,12 +108,11 @@ bool ClientSession::receive() {
     return false;
   }
   if (error || address_.empty()) {  // without its address, a client would get past the ACLs for its host
-    on_read_error(error);
+    opening_.log_read_error(error);
+    close();
     return false;
   }
-  if (!std::exchange(introduced_, true)) {
-    protocol_->on_connected({.encrypted = socket_.secured(), .owner = socket_.other_owner()});
-  }
+  if (!opening_.is_introduced()) opening_.introduce();
   received_bytes_ += size;
   last_read_ = group_.sweep_number();
   if (open()) take_fresh({buffer.data(), size});
@@ -164,17 +120,6 @@ bool ClientSession::receive() {
   if (size == max_size) return true;
   if (open() && !blocked_ && mid_frame()) socket_.acknowledge_now();
   return false;
-}
-
-void ClientSession::on_read_error(const Socket::Error& error) {
-  if (const std::string distrust = socket_.distrust(); !distrust.empty()) {
-    log_refusal(fmt::format("client {}: {}", client_address(), distrust));
-  } else if (socket_.secured() && !introduced_) {
-    log_refusal(fmt::format("client {}: the TLS handshake failed: {}", client_address(), socket_.why(error)));
-  } else {
-    log::debug("client {}: {}", client_address(), socket_.why(error));
-  }
-  close();
 }
 
 void ClientSession::take_fresh(std::string_view fresh) {
@@ -312,7 +257,7 @@ void ClientSession::report_memory() {
 
 void ClientSession::drain() {
   if (phase_ == Phase::kLingering) close();
-  if (open() && undecided_ && !open_connection()) close();
+  if (open() && !opening_.detect_tls()) close();
   if (!open()) return;
   receive_for_one_turn();  // requests that came before the stop get a response
   if (closed()) return;
@@ -362,7 +307,7 @@ void ClientSession::close_if_done() {
 
 void ClientSession::sweep() {
   recent_topics_.on_sweep();
-  if (awaits_handshake_turn_) ++login_from_;
+  opening_.on_sweep();
   if (socket_.awaiting_writable() || response_reservation_.awaits_client()) {
     const int unacknowledged = socket_.unacknowledged();
     if (std::exchange(unacknowledged_, unacknowledged) != unacknowledged) restart_reply_clock();
@@ -382,8 +327,7 @@ bool ClientSession::overdue() const {
   };
   const SessionOptions& options = group_.options();
   if (phase_ == Phase::kLingering && older(last_write_, options.linger_timeout)) return true;
-  const bool must_introduce = tls_ != nullptr && !introduced_ && socket_.secured();
-  if ((must_introduce || protocol_->must_log_in()) && older(login_from_, options.login_timeout)) return true;
+  if (opening_.is_overdue()) return true;
   const bool has_to_read = socket_.awaiting_writable() || response_reservation_.awaits_client();
   if (has_to_read && older(last_write_, reply_timeout())) return true;
   const bool half_frame = open() && !blocked_ && !throttle_.pausing() && mid_frame();

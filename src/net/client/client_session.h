@@ -14,9 +14,7 @@
 // does not read, close it after a timeout (limits.h). After the client's end of stream the requests already read still
 // get responses, up to the first that waits for records. Responses that arrive after the close are dropped.
 //
-// TLS: where the port has it, the client's first bytes say whether it is used. A client that has to log in must do so
-// within limits::kLoginTimeout, the handshake included. The steps of handshakes wait in the group's slow lanes, and
-// that time does not count.
+// SessionOpening has what comes before the first request: TLS, and the time limit for a login.
 //
 // Loop thread of the group only, except where a call says otherwise.
 #pragma once
@@ -35,7 +33,6 @@
 #include <utility>
 
 #include "base/counters.h"
-#include "io/slow_lane.h"
 #include "net/client/client_protocol.h"
 #include "net/client/input_buffer.h"
 #include "net/client/large_frame_reservation.h"
@@ -43,6 +40,7 @@
 #include "net/client/read_throttle.h"
 #include "net/client/response_queue.h"
 #include "net/client/response_reservation.h"
+#include "net/client/session_opening.h"
 #include "net/client/write_admission.h"
 #include "net/socket.h"
 #include "net/tls_port.h"
@@ -143,14 +141,10 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
     kClosed,
   };
 
-  /// Detects whether the client uses TLS. False while too few bytes have arrived, or when the session has ended.
-  bool open_connection();
-  void on_read_error(const Socket::Error& error);
   bool within_limits(bool reads) const;
   bool wants_input() const;
   void await_readable();
   void on_readable();
-  void shake_hands_in_turn(io::SlowLane& lane);
   void read_requests();
   void receive_for_one_turn();
   /// Reads into the group's buffer; false when the socket is drained or has ended.
@@ -181,9 +175,9 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
 
   SessionGroup& group_;
   const std::uint64_t id_;
-  const TlsPort* const tls_;
   Socket socket_;
   const std::string address_ = socket_.other_address();  // empty if the client had reset the connection by then
+  SessionOpening opening_;
   std::unique_ptr<ClientProtocol> protocol_;
   InputBuffer input_;
   ResponseQueue responses_;
@@ -196,19 +190,13 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   RecentTopics recent_topics_;
   std::uint64_t received_bytes_ = 0;
   std::atomic<Phase> phase_ = Phase::kOpen;  // other threads read it
-  bool undecided_ = false;                   // not known yet whether the client uses TLS
-  bool introduced_ = false;                  // the protocol knows who the client is
-  std::optional<Error> refusal_;             // to be sent once undecided_ is false
   bool blocked_ = false;                     // input_ waits for responses or budget; nothing is read
   bool has_waited_long_ = false;             // during resume_input()
-  bool awaits_handshake_turn_ = false;
-  bool has_begun_handshake_ = false;
   bool linger_at_end_ = false;
   bool scheduled_ = false;  // in the group's list for the next turn
   bool used_ = false;       // the session was active since the last sweep
   bool owes_outcomes_ = false;
   const std::uint64_t accepted_;       // sweep in which the connection came
-  std::uint64_t login_from_;           // the same, plus the sweeps that its handshake has waited
   std::uint64_t last_read_;            // sweep of the last byte read
   std::uint64_t last_write_;           // sweep in which the client last read from a full socket, or lingering began
   int unacknowledged_ = 0;             // bytes in the socket, at the last sweep or stop check

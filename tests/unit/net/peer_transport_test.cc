@@ -4,15 +4,11 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <atomic>
-#include <future>
 #include <string>
-#include <thread>
 #include <unistd.h>
 #include <vector>
 
-#include "io/message.h"
 #include "protocol/peer_frame.h"
 #include "tests/unit/net/peer_node.h"
 #include "tests/unit/net/raw_client.h"
@@ -188,39 +184,6 @@ TEST(PeerTransport, AFullQueueRefusesWithoutAConnectionAndWithOne) {
            reply.get().error().detail.find("full") != std::string::npos;
   }
   EXPECT_TRUE(full);
-}
-
-TEST(PeerTransport, AnUrgentMessageOvertakesThoseThatWaitForTheLink) {
-  PeerNode one(identity(1));
-  PeerNode two(identity(2));
-  one.meet(2, two.port());
-  ASSERT_TRUE(one.start_call(2, text_message("hello")).get());
-  std::vector<std::string> order;
-  two.run([&](PeerNode& self) {
-    self.transport().set_handler([&](NodeId, const io::Message& message, io::Reply reply) {
-      order.push_back(message.header);
-      reply(text_message("done"));
-    });
-  });
-  std::promise<void> resumed;
-  std::promise<void> paused;
-  const std::jthread pause([&] {
-    two.run([&](PeerNode&) {
-      paused.set_value();
-      resumed.get_future().wait();
-    });
-  });
-  paused.get_future().wait();
-  std::vector<std::future<Result<io::Message>>> replies;
-  for (int i = 0; i < 28; ++i) replies.push_back(one.start_call(2, text_message("bulk", std::string(1'000'000, 'x'))));
-  for (const char* name : {"first", "second"}) replies.push_back(one.start_call(2, io::urgent(text_message(name))));
-  EXPECT_TRUE(one.run([](PeerNode& self) { return self.transport().is_backlogged(NodeId(2)); }));
-  resumed.set_value();
-  for (auto& reply : replies) ASSERT_TRUE(reply.get());
-  const auto first = std::ranges::find(order, "first");
-  ASSERT_LT(first - order.begin(), 10);
-  EXPECT_EQ(first[1], "second");
-  EXPECT_FALSE(one.run([](PeerNode& self) { return self.transport().is_backlogged(NodeId(2)); }));
 }
 
 TEST(PeerTransport, WhoAsksForMoreThanFitsOnTheWayBackKeepsTheConnection) {

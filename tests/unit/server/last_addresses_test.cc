@@ -34,6 +34,17 @@ TEST_F(LastAddressesTest, ANameThatCannotBeLookedUpHasItsLastAddress) {
   EXPECT_EQ(io::read_stored_file(disk_, "/node/last_addresses"), "one 192.0.2.2\ncrc32c b77f5d71\n");
 }
 
+TEST_F(LastAddressesTest, OfOtherNodesOutliveARestartButAreNotThoseOfATestCopy) {
+  io::SimLoop& loop = world_.make_loop("node");
+  const net::NameLookup::Endpoints found{{boost::asio::ip::make_address("192.0.2.7"), 6000}};
+  LastAddresses first(disk_, "/node", {});
+  first.of_peers(loop, false)->note_lookup("peer", found);
+  world_.run_ready();
+  LastAddresses restarted(disk_, "/node", {});
+  EXPECT_EQ(restarted.of_peers(loop, false)->recall("peer", 6000, "it fails"), found);
+  EXPECT_TRUE(restarted.of_peers(loop, true)->recall("peer", 6000, "it fails").empty());
+}
+
 TEST_F(LastAddressesTest, ADamagedFileRemembersNothing) {
   EXPECT_EQ(bound("one", {"192.0.2.1"}), "one");
   disk_.flip_bits("/node/last_addresses", 12);

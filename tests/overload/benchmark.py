@@ -20,8 +20,8 @@ from connection import Connection
 from kafka_port import batch
 from network import Network, address_of, leave_machine_network, run
 from nodes import until
-from overload_limits import VOLUME_BYTES_PER_SECOND, limited_links, limited_processors
-from overload_load import Crowd, Producer, Route, Topic
+from limits import VOLUME_BYTES_PER_SECOND, limited_links, limited_processors
+from load import Crowd, Producer, Route, Topic
 
 NODES = 3
 PRODUCERS = (3, 30, 300)
@@ -190,7 +190,8 @@ def main() -> int:
         fetch_kafka(chosen.directory)
     if not leave_machine_network():
         raise Trouble("this needs root")
-    print("| full | system | producers | records a second | new leaders | elections | light p99, ms | 5 s later |", "|---" * 8 + "|", sep="\n")
+    print("| full | system | producers | records a second | new leaders | elections | light p99, ms | 5 s later |")
+    print("|---" * 8 + "|")
     panels: list[Panel] = []
     missing = {}
     for name in chosen.resource or RESOURCES:
@@ -199,7 +200,8 @@ def main() -> int:
             with contextlib.ExitStack() as stack:
                 rows, missing[f"{system} with full {name}"] = run_system(system, name, chosen, stack)
             series.append({"name": system, "points": [(row.producers, row.records_per_second) for row in rows]})
-        panels.append({"title": f"full {name}", "x": {"label": "producers", "log": True}, "y": {"label": "records a second"}, "series": series})
+        panels.append({"title": f"full {name}", "x": {"label": "producers", "log": True}, "y": {"label": "records a second"},
+                       "series": series})
     draw(chosen.programs, plot := chosen.build / "plots/overload.svg", "Goodput against load", panels)
     print(*(f"{what}: {count} acknowledged records are missing" for what, count in missing.items()), f"plot: {plot}", sep="\n")
     return 1 if any(missing.values()) else 0
