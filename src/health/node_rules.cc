@@ -108,7 +108,8 @@ void check_node(const NodeFacts& node, bool is_cut_off, Findings& findings) {
   } else if (!node.has_leader || node.is_detached) {
     findings.push_back({kind("no_raft_leader"), fmt::format("node {} knows no Raft leader", node.id),
                         node.has_joined
-                            ? "Start nodes until a majority of the voters is up, and check that they reach each other."
+                            ? "Start nodes until a majority of the voters is up, and check that they reach each other. "
+                              "If they have all just restarted, they wait for the other nodes, for --restart-wait-s."
                             : "It has a new data directory, and its log says why it has not joined a cluster. Check "
                               "that its volume is mounted. A new cluster waits for all nodes in --join."});
   }

@@ -159,8 +159,8 @@ void answer_bundle(const io::Message& message, io::Reply reply, const ReplicateP
                   part->set_error(static_cast<std::uint32_t>(response.error().code));
                   part->set_detail(response.error().detail);
                 }
-                if (--answer->missing == 0)
-                  answer->reply(io::urgent(io::make_message(peer::BUNDLE_REPLY, *answer->header)));
+                if (--answer->missing > 0) return;
+                answer->reply(io::urgent(io::make_message(peer::BUNDLE_REPLY, *answer->header)));
               });
   }
 }

@@ -32,7 +32,10 @@ std::string LastAddresses::host_to_bind(const std::string& host) {
   }
   const auto last = addresses_.find(host);
   if (last == addresses_.end()) return host;
-  log::warn("the name {} cannot be looked up: listening on its last address, {}", host, last->second);
+  log::warn(
+      "the name {} cannot be looked up, so its last address {} is used. If this machine has another one now, give that "
+      "as the host, and the name as the advertised host",
+      host, last->second);
   return last->second;
 }
 

@@ -202,8 +202,7 @@ void MetadataCore::watch_leader() {
     const auto address = addresses_.find(member.node_id);
     silent.push_back(fmt::format("{} at {}", member.node_id, address == addresses_.end() ? "?" : address->second));
   }
-  if (silent.empty())
-    return log::error("raft: no leader is elected, although all voters answer: are their disks slow?");
+  if (silent.empty()) return log::error("raft: no leader, although all voters answer; their disks may be slow");
   log::error(
       "raft: no leader, since {} of {} voters are silent: node {}; partitions that they lead wait for a majority",
       silent.size(), raft::count_voters(member_->members()), fmt::join(silent, ", node "));
