@@ -68,4 +68,9 @@ Status ChargedDisk::sync_directory(const std::string& path) {
   return disk_.sync_directory(path);
 }
 
+void ChargedDisk::async_sync_directory(const std::string& path, Loop& loop, Done done) {
+  scheduler_->charge(class_, DiskOperation::kSync, kCostOfSync);
+  disk_.async_sync_directory(path, loop, std::move(done));
+}
+
 }  // namespace walrus::io

@@ -1,5 +1,5 @@
 // A disk whose files charge their writes and syncs to one class of a scheduler (disk_scheduler.h), and never wait for
-// it. For Raft, whose I/O blocks its loop. Any thread, as the disk below.
+// it. For Raft. Any thread, as the disk below.
 #pragma once
 
 #include <memory>
@@ -25,6 +25,8 @@ class ChargedDisk final : public Disk {
   Result<std::vector<std::string>> list(const std::string& path) override { return disk_.list(path); }
   Result<bool> exists(const std::string& path) override { return disk_.exists(path); }
   Status sync_directory(const std::string& path) override;
+  void async_sync_directory(const std::string& path, Loop& loop, Done done) override;
+  std::unique_ptr<DiskWorker> make_worker(Loop& loop) override { return disk_.make_worker(loop); }
   Result<DiskSpace> space(const std::string& path) override { return disk_.space(path); }
   std::size_t max_open_files() const override { return disk_.max_open_files(); }
   Result<std::unique_ptr<DirectoryLock>> lock(const std::string& path) override { return disk_.lock(path); }

@@ -33,6 +33,10 @@ void Disk::async_sync_directory(const std::string& path, Loop& loop, Done done) 
   loop.post([synced = sync_directory(path), done = std::move(done)]() mutable { done(std::move(synced)); });
 }
 
+std::unique_ptr<DiskWorker> Disk::make_worker(Loop& loop) {
+  return make_task_worker([&loop](Task task) { loop.post(std::move(task)); });
+}
+
 Status Disk::sync_together(const std::string& /*root*/, const std::function<Changed()>& change) {
   const Changed changed = change();
   for (const std::string& path : changed.files) {

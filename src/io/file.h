@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "io/disk_worker.h"
 #include "io/loop.h"
 
 namespace walrus::io {
@@ -112,6 +113,8 @@ class Disk {
   virtual Status sync_directory(const std::string& path) = 0;
   /// As sync_directory(), for the changes before the call. `done` runs on `loop`, never before the call returns.
   virtual void async_sync_directory(const std::string& path, Loop& loop, Done done);
+  /// Runs blocking calls of this disk for `loop`. The disk and the loop outlive the worker.
+  virtual std::unique_ptr<DiskWorker> make_worker(Loop& loop);
   struct Changed {
     std::vector<std::string> files;
     std::vector<std::string> directories;

@@ -38,6 +38,7 @@ class PosixDisk final : public Disk {
   Result<bool> exists(const std::string& path) override;
   Status sync_directory(const std::string& path) override;
   void async_sync_directory(const std::string& path, Loop& loop, Done done) override;
+  std::unique_ptr<DiskWorker> make_worker(Loop& loop) override { return make_thread_worker(loop); }
   Status sync_together(const std::string& root, const std::function<Changed()>& change) override;
   Result<DiskSpace> space(const std::string& path) override;
   std::size_t max_open_files() const override;

@@ -70,10 +70,6 @@ class Transport {
   /// One way; lost silently when the node cannot be reached. Raft tolerates that.
   virtual void send(NodeId to, Message message) = 0;
 
-  /// Messages leave at the end of the loop's turn. A caller that is about to block can send them off now. Runs no
-  /// callback.
-  virtual void flush() {}
-
   /// Request and reply. `reply` runs on this loop, exactly once, never before the call returns.
   virtual void call(NodeId to, Message message, Duration timeout, Reply reply) = 0;
 

@@ -265,6 +265,10 @@ void Node::add_own_problems(const PartitionCount& led, Problems& problems) const
     problems.add({ProblemKind::kRaftSuspended, "its metadata is damaged: " + member.suspended,
                   "It takes the metadata from the other nodes once they have a Raft leader. If they are too few for "
                   "that, follow \"A majority of the disks is lost\" in the troubleshooting guide."});
+  } else if (member.stalled) {
+    problems.add(
+        {ProblemKind::kRaftSuspended, "it takes no part in Raft: " + member.suspended,
+         "It goes on by itself when its disk has caught up. If this recurs, the volume is too slow or hangs."});
   } else if (!member.suspended.empty()) {
     problems.add({ProblemKind::kRaftSuspended, "it takes no part in Raft: " + member.suspended,
                   "Free some space on its volume, or raise its limit of open files. It goes on by itself."});

@@ -19,6 +19,8 @@ constexpr io::Duration kLatestFirstRound = std::chrono::hours(1);
 constexpr io::Duration kFileRecheckDelay = std::chrono::minutes(1);
 constexpr io::Duration kScrubWait = std::chrono::seconds(1);
 constexpr std::string_view kScrubTimeName = "scrubbed";
+constexpr auto kRaftPausePoll = std::chrono::milliseconds(10);
+constexpr int kRaftPausePolls = 500;
 
 }  // namespace
 
@@ -39,6 +41,7 @@ void NodeScrub::stop() {
   next_round_.cancel();
   round_.cancel();
   recheck_.cancel();
+  (void)writes_.finish();
 }
 
 void NodeScrub::begin_round() {
@@ -66,9 +69,12 @@ io::Flow<> NodeScrub::run_round() {
   co_await parts_.scrub_shards();
   follows_damage_ = false;
   finished_ms_ = parts_.loop.wall_ms();
-  const Status saved = parts_.disk.replace_file(storage::layout::scrub_time(parts_.directory),
-                                                number_file(kScrubTimeName, static_cast<std::uint64_t>(finished_ms_)));
-  if (!saved) log::warn("scrub: cannot save when it was finished: {}", saved.error().message());
+  writes_.add([&parts = parts_, finished_ms = static_cast<std::uint64_t>(finished_ms_)] {
+    const Status saved =
+        parts.disk.replace_file(storage::layout::scrub_time(parts.directory), number_file(kScrubTimeName, finished_ms));
+    if (!saved) log::warn("scrub: cannot save when it was finished: {}", saved.error().message());
+    return Status();
+  });
   const io::Duration passed = parts_.loop.now() - began;
   log::debug("scrub: finished after {} s", std::chrono::floor<std::chrono::seconds>(passed).count());
   if (parts_.interval <= io::Duration(0)) co_return;
@@ -142,6 +148,11 @@ io::Flow<std::vector<Error>> NodeScrub::find_errors() {
   for (const std::string& name : names) {
     if (!name.contains("snapshot")) (void)co_await read_from_disk(raft + "/" + name, ignore);
   }
+  // A file that is being written looks damaged. Without a pause in Raft's writes, the loop has to wait for them.
+  for (int i = 0; i < kRaftPausePolls && parts_.metadata.status().writing; ++i) {
+    co_await io::delay(parts_.loop, kRaftPausePoll);
+  }
+  parts_.metadata.finish_writes();
   const raft::Metrics member = parts_.metadata.status();
   const std::string witness = storage::layout::raft_witness(parts_.directory);
   const std::uint64_t last_index = member.suspended.empty() ? member.last_log_index : 0;

@@ -19,6 +19,7 @@
 #include "controller/repair/repair_counters.h"
 #include "io/disk_queue.h"
 #include "io/flow.h"
+#include "io/write_queue.h"
 #include "metadata/service/metadata_service.h"
 #include "storage/small_files.h"
 
@@ -75,6 +76,7 @@ class NodeScrub {
   std::int64_t finished_ms_ = 0;
   bool follows_damage_ = false;
   bool stopped_ = false;
+  io::WriteQueue writes_{parts_.loop, parts_.disk};
   io::Timer next_round_;
   io::RunningFlow round_;
   io::RunningFlow recheck_;

@@ -1,7 +1,5 @@
 #include "raft/consensus.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -11,22 +9,15 @@
 #include "raft/guards.h"
 
 namespace walrus::raft {
-namespace {
-
-constexpr std::chrono::seconds kSuspension{1};
-
-/// The disk is healthy, but is temporarily full, or no more files can be opened.
-bool is_retriable(const Error& error) {
-  return error.code == ErrorCode::kDiskFull || error.code == ErrorCode::kOverloaded;
-}
-
-}  // namespace
 
 Consensus::Consensus(io::Loop& loop, io::Disk& disk, StateMachine& machine, Host& host, ConsensusOptions options)
     : loop_(loop),
       host_(host),
       options_(std::move(options)),
-      stored_(loop, disk, options_.directory, options_.log_file_bytes, options_.id, options_.recovery),
+      stored_(loop, disk, options_.directory, options_.log_file_bytes, options_.id, options_.recovery,
+              [this] {
+                if (core_) process(Update());
+              }),
       applied_(machine),
       snapshots_(options_.snapshot_threshold),
       snapshot_writer_(loop, disk, stored_, [this] { process(Update()); }) {}
@@ -89,6 +80,11 @@ void Consensus::receive(NodeId from, Message message) {
   if (is_from_leader(message)) {
     if (message.term < core_->term()) return send(rejection_of_stale_leader(message, core_->term()));
     contacts_.heard_from_leader(loop_.now());
+    waits_.end_election();
+  }
+  if (message.type == Message::Type::kTimeoutNow && persisted_index_ < last_index()) {
+    handover_ = std::move(message);
+    return;
   }
   if (message.type == Message::Type::kRequestVote) return process(handle_vote_request(std::move(message)));
   if (message.type == Message::Type::kAppendEntries) return receive_entries(std::move(message));
@@ -161,8 +157,12 @@ void Consensus::process(Result<Update> update) {
       if (auto status = execute(std::move(next)); !status) suspend_or_fail(status.error());
       continue;
     }
-    if (auto status = apply_committed(); !status) suspend_or_fail(status.error());
+    if (auto status = report_writes(); !status) suspend_or_fail(status.error());
     if (!updates_.empty() || !core_) continue;
+    if (auto status = report_committed(); !status) suspend_or_fail(status.error());
+    if (!updates_.empty() || !core_) continue;
+    if (auto status = apply_committed(); !status) suspend_or_fail(status.error());
+    if (!core_) continue;
     commit_own_term();
     if (!updates_.empty() || !core_) continue;
     if (auto status = save_snapshot_if_due(); !status) suspend_or_fail(status.error());
@@ -175,6 +175,7 @@ void Consensus::process(Result<Update> update) {
     announce_commit();
     update_ready();
     arm_timer();
+    watch_disk();
   }
   host_.state_changed();
 }
@@ -188,37 +189,41 @@ bool Consensus::queue(Result<Update> update) {
   return core_.has_value();
 }
 
-/// A leader's disk can work at the same time as those of its followers (docs/internals/adr/0033). If the leader loses
-/// the entries, it leads again only after an election, in a later term. A sole voter needs no election, so it syncs
-/// first.
-bool Consensus::may_send_before_sync(const Update& update) const {
-  const auto is_command = [](const Entry& entry) { return entry.type == EntryType::kCommand; };
-  const auto appends = [](const Message& message) { return message.type == Message::Type::kAppendEntries; };
-  return leads() && update.first_index == stored_.log().last_index() + 1 &&
-         std::ranges::all_of(update.entries, is_command) && std::ranges::all_of(update.messages, appends) &&
-         std::ranges::count(members_, MemberRole::kVoter, &Member::role) > 1;
-}
-
 Status Consensus::execute(Update update) {
-  if (update.vote && update.vote != stored_.vote()) WALRUS_TRY(stored_.save_vote(*update.vote));
-  if (!update.entries.empty()) {
-    if (may_send_before_sync(update)) {
-      for (Message& message : std::exchange(update.messages, {})) send(std::move(message), update.entries);
-      host_.flush();
-    }
-    const bool truncates = update.first_index <= stored_.log().last_index();
-    WALRUS_TRY(stored_.append(update.first_index, update.entries));
-    if (truncates || std::ranges::find(update.entries, EntryType::kChange, &Entry::type) != update.entries.end()) {
-      members_ = core_->members();
-    }
+  if (update.vote && update.vote != stored_.vote()) {
+    stored_.queue_vote(*update.vote);
+    waits_.await_vote(stored_.writes().added(), loop_.now(), loop_.random());
   }
+  if (!update.entries.empty()) append(update.first_index, update.entries);
   if (update.snapshot) WALRUS_TRY(install(*update.snapshot));
   for (Message& message : update.messages) send(std::move(message));
-  if (!update.entries.empty()) {
-    queue(core_->persisted_entries(loop_.now(), update.first_index + update.entries.size() - 1));
-  }
   if (update.snapshot && core_ && queue(core_->persisted_snapshot(loop_.now(), *update.snapshot))) {
     members_ = core_->members();
+  }
+  return {};
+}
+
+void Consensus::append(std::uint64_t first, std::span<const Entry> entries) {
+  const bool truncates = first <= stored_.log().last_index();
+  stored_.queue_append(first, entries);
+  persisted_index_ = std::min(persisted_index_, first - 1);
+  const std::size_t voters = count_voters(members_);
+  if (truncates || std::ranges::count(entries, EntryType::kChange, &Entry::type) > 0) members_ = core_->members();
+  // A leader's disk works at the same time as those of its followers, with two exceptions (docs/internals/adr/0033).
+  if (leads() && (voters == 1 || count_voters(members_) < voters)) waits_.hold_messages_until(stored_.writes().added());
+}
+
+Status Consensus::report_writes() {
+  WALRUS_TRY(stored_.writes().status());
+  for (DiskWaits::Held& held : waits_.release(stored_.writes().succeeded(), loop_.now(), core_->next_timeout())) {
+    host_.send(held.to, std::move(held.message));
+  }
+  if (persisted_index_ < stored_.durable_index()) {
+    persisted_index_ = stored_.durable_index();
+    queue(core_->persisted_entries(loop_.now(), persisted_index_));
+  } else if (persisted_index_ == last_index()) {
+    if (auto handover = std::exchange(handover_, std::nullopt))
+      queue(core_->receive(loop_.now(), *std::move(handover)));
   }
   return {};
 }
@@ -237,23 +242,32 @@ Status Consensus::install(const Message& from) {
   snapshots_.snapshot_saved();
   WALRUS_TRY(applied_.restore(snapshot));
   reported_index_ = snapshot.index;
+  persisted_index_ = snapshot.index;
   return {};
 }
 
-Status Consensus::apply_committed() {
-  while (core_ && reported_index_ < core_->commit_index()) {
-    const std::uint64_t index = reported_index_ + 1;
-    const Entry* entry = stored_.log().find(index);
+/// libraft must know that a change of the members is committed before it gets the next one, durable here or not.
+Status Consensus::report_committed() {
+  while (reported_index_ < core_->commit_index()) {
+    const Entry* entry = stored_.log().find(++reported_index_);
     WALRUS_ASSERT(entry != nullptr, "a committed entry is in the log");
-    reported_index_ = index;
-    if (index > applied_.index()) {
-      WALRUS_TRY(applied_.apply(index, *entry));
-      snapshots_.entry_applied(entry->payload.size());
-    }
     if (entry->type != EntryType::kChange) continue;
     WALRUS_ASSIGN(const Members members, decode_members(entry->payload));
-    if (!queue(core_->members_committed(loop_.now(), index, members))) break;
-    if (!updates_.empty()) break;  // executed first, since they may change this member's role
+    reported_members_ = reported_index_;
+    queue(core_->members_committed(loop_.now(), reported_index_, members));
+    break;  // the update is executed first, since it may change this member's role
+  }
+  return {};
+}
+
+/// Only durable entries are applied, so that a restart never leads to an older state.
+Status Consensus::apply_committed() {
+  while (core_ && applied_.index() < std::min(reported_index_, persisted_index_)) {
+    const std::uint64_t index = applied_.index() + 1;
+    const Entry* entry = stored_.log().find(index);
+    WALRUS_ASSERT(entry != nullptr, "a committed entry is in the log");
+    WALRUS_TRY(applied_.apply(index, *entry));
+    snapshots_.entry_applied(entry->payload.size());
   }
   return {};
 }
@@ -269,6 +283,7 @@ void Consensus::commit_own_term() {
 
 Status Consensus::save_snapshot_if_due() {
   if (!applied_.can_snapshot() || reported_index_ < applied_.index()) return {};
+  if (reported_members_ > applied_.index() || stored_.has_queued_snapshot()) return {};
   const Snapshot* const pending = snapshot_writer_.pending();
   if (pending != nullptr && pending->members_index != applied_.members_index()) snapshot_writer_.cancel();
   if (snapshot_writer_.pending() == nullptr &&
@@ -284,8 +299,10 @@ Status Consensus::save_snapshot_if_due() {
   }
   snapshots_.snapshot_saved();
   const std::uint64_t trailing = stored_.trailing_entries(options_.snapshot_trailing);
-  if (!queue(core_->snapshot_taken(loop_.now(), stored_.snapshot(), trailing))) return {};
-  return stored_.remove_covered_entries(trailing);
+  if (queue(core_->snapshot_taken(loop_.now(), stored_.snapshot(), trailing))) {
+    stored_.queue_removal_of_covered_entries(trailing);
+  }
+  return {};
 }
 
 void Consensus::announce_commit() {
@@ -304,7 +321,7 @@ void Consensus::update_ready() {
   if (ready_) restart_wait_.end();
 }
 
-void Consensus::send(Message message, std::span<const Entry> unwritten) {
+void Consensus::send(Message message) {
   const auto to = node_of(message.to);
   if (!to) return;
   if (message.type == Message::Type::kInstallSnapshot) {
@@ -313,14 +330,17 @@ void Consensus::send(Message message, std::span<const Entry> unwritten) {
     return;
   }
   for (std::size_t i = 0; i < message.entries.size(); ++i) {
-    const std::uint64_t index = message.index + 1 + i;
-    const std::uint64_t end = stored_.log().last_index() + 1;
-    const Entry* entry =
-        index >= end && index - end < unwritten.size() ? &unwritten[index - end] : stored_.log().find(index);
+    const Entry* entry = stored_.log().find(message.index + 1 + i);
     WALRUS_ASSERT(entry != nullptr, "libraft sends what the log holds");
     message.entries[i] = *entry;
   }
-  for (Message& part : split_by_size(std::move(message))) host_.send(*to, std::move(part));
+  for (Message& part : split_by_size(std::move(message))) {
+    if (waits_.holds()) {
+      waits_.hold(*to, std::move(part));
+    } else {
+      host_.send(*to, std::move(part));
+    }
+  }
 }
 
 io::Flow<> Consensus::send_snapshot(NodeId to, Message message) {
@@ -334,46 +354,6 @@ io::Flow<> Consensus::send_snapshot(NodeId to, Message message) {
   message.data = std::move(snapshot->data);
   message.data_size = message.data.size();
   host_.send(to, std::move(message));
-}
-
-void Consensus::arm_timer() {
-  const io::TimePoint now = loop_.now();
-  // Avoids a busy loop: libraft's timeout stays in the past for a member to which it sends nothing.
-  const io::Duration min_delay = std::chrono::milliseconds(1);
-  timer_ = loop_.after(std::max<io::Duration>(core_->next_timeout() - now, min_delay), [this] { on_timeout(); });
-}
-
-void Consensus::on_timeout() {
-  process(core_->timeout(loop_.now()));
-  if (core_ && core_->next_timeout() <= loop_.now()) {
-    timer_ = loop_.after(options_.timing.heartbeat / 2, [this] { on_timeout(); });
-  }
-}
-
-void Consensus::suspend_or_fail(const Error& error) {
-  core_.reset();
-  updates_.clear();
-  timer_.cancel();
-  if (stopped_) return;
-  if (!is_retriable(error)) {
-    stop();
-    host_.failed(error);
-    return;
-  }
-  suspended_ = error.message();
-  log::error("raft: suspended, retrying every second: {}", suspended_);
-  restart_after(kSuspension);
-}
-
-/// Forgets what is not durable, as a crash would.
-void Consensus::restart_after(io::Duration pause) {
-  core_.reset();
-  snapshot_writer_.cancel();
-  timer_ = loop_.after(pause, [this] {
-    if (auto status = load(); !status) return suspend_or_fail(status.error());
-    start();
-    if (core_ && !std::exchange(suspended_, {}).empty()) log::info("raft: works again");
-  });
 }
 
 State Consensus::state() const { return core_ ? core_->state() : State::kFollower; }
@@ -411,6 +391,8 @@ Metrics Consensus::metrics() const {
           .cluster_size = members_.size(),
           .snapshot_bytes = stored_.snapshot_bytes(),
           .suspended = stored_.damage().empty() ? suspended_ : stored_.damage(),
+          .stalled = stalled_,
+          .writing = !stored_.writes().idle(),
           .damaged = !stored_.damage().empty(),
           .mended_files = stored_.mended_files(),
           .awaited = leader() ? std::vector<NodeId>() : restart_wait_.awaited(members_, id(), loop_.now())};

@@ -1,11 +1,11 @@
 // One running member of the Raft group: libraft's core (libraft.h) together with this node's files (disk_state.h), a
 // timer, the network and the state machine (state_machine.h).
 //
-// Guarantees: no message leaves the member before everything that it depends on is durable here, except that a
-// leader sends new commands while it syncs them; committed entries
-// reach the machine in the order of the log, each once in the life of the process, starting after the snapshot that was
-// restored. A leader commits an entry of its own term before it changes the membership; received messages pass through
-// workarounds for libraft's bugs (guards.h).
+// Guarantees: no message leaves the member before everything that it depends on is durable here, except that a leader
+// sends new entries while it syncs them. Committed entries reach the machine once they are durable here: in the order
+// of the log, each once in the life of the process, starting after the snapshot that was restored. A leader commits an
+// entry of its own term before it changes the membership; received messages pass through workarounds for libraft's bugs
+// (guards.h).
 //
 // Happy path: open(); on an unused directory bootstrap() or prepare_to_join(); start(); then submit() on the leader,
 // receive() everywhere. After each piece of work host.state_changed() runs.
@@ -14,8 +14,9 @@
 // does nothing until rejoin(). While it runs, a full disk, or too many open files, suspend the member (it forgets all
 // that is not durable, as a crash would, and starts again from the disk once a second until that works); any other
 // storage error stops it, and host.failed() is called once.
+// A member whose disk falls far behind those of a majority is suspended until its writes have ended.
 //
-// Loop thread only; disk calls block it.
+// Loop thread only. Writes do not block it (docs/internals/adr/0080), except at a start and for a leader's snapshot.
 #pragma once
 
 #include <deque>
@@ -34,6 +35,7 @@
 #include "raft/commit_announcer.h"
 #include "raft/contacts.h"
 #include "raft/disk_state.h"
+#include "raft/disk_waits.h"
 #include "raft/libraft.h"
 #include "raft/restart_wait.h"
 #include "raft/snapshot_schedule.h"
@@ -49,8 +51,6 @@ class Host {
   virtual ~Host() = default;
   /// Sends a one-way message, which may get lost.
   virtual void send(NodeId to, Message message) = 0;
-  /// The loop is about to block: what was sent should leave now. Must not call the member.
-  virtual void flush() {}
   /// Whether a snapshot is in flight to `to`. Meanwhile no other snapshot is read from disk for that node.
   virtual bool sending_snapshot(NodeId to) = 0;
   /// A piece of work is done; state, leader, members or the applied index may have changed. submit() and the like may
@@ -118,6 +118,8 @@ class Consensus {
   void receive(NodeId from, Message message);
   RestartWait& restart_wait() { return restart_wait_; }
   void flush_witness() { stored_.flush_witness(); }
+  /// Blocks until the files are as the memory, or a write has failed.
+  void finish_writes() { (void)stored_.finish_writes(); }
 
   /// True once a leader has announced its commit index and all entries up to it are applied here, including all that
   /// were applied before a restart.
@@ -151,7 +153,10 @@ class Consensus {
   void process(Result<Update> update);
   bool queue(Result<Update> update);
   Status execute(Update update);
+  void append(std::uint64_t first, std::span<const Entry> entries);
   Status install(const Message& snapshot);
+  Status report_writes();
+  Status report_committed();
   Status apply_committed();
   void commit_own_term();
   Status save_snapshot_if_due();
@@ -161,13 +166,17 @@ class Consensus {
   void receive_entries(Message message);
   void step_down_to_resend(RaftId member);
   Result<Update> handle_vote_request(Message request);
-  bool may_send_before_sync(const Update& update) const;
-  /// `unwritten`: entries that follow the last one of the log.
-  void send(Message message, std::span<const Entry> unwritten = {});
+  void send(Message message);
   io::Flow<> send_snapshot(NodeId to, Message message);
 
+  // In consensus_timers.cc.
   void arm_timer();
   void on_timeout();
+  void watch_disk();
+  void resume_when_written();
+  void forget_core();
+  /// The disk is healthy, but is temporarily full, or no more files can be opened.
+  static bool is_retriable(const Error& error);
   void suspend_or_fail(const Error& error);
   void restart_after(io::Duration pause);
 
@@ -183,13 +192,17 @@ class Consensus {
   Contacts contacts_;
   RestartWait restart_wait_;
   CommitAnnouncer announcer_;
+  DiskWaits waits_;
+  std::optional<Message> handover_;  // a TimeoutNow, which libraft ignores until the log is durable
 
   std::optional<Libraft> core_;  // empty before start(), while suspended and at the end
   Members members_;              // the newest in the log
   std::deque<Update> updates_;   // given by core_, not yet executed
   bool processing_ = false;
   bool stopped_ = false;
-  std::uint64_t reported_index_ = 0;  // last committed entry given to core_; below applied_ only after a suspension
+  std::uint64_t reported_index_ = 0;    // last committed entry given to core_; below applied_ only after a suspension
+  std::uint64_t reported_members_ = 0;  // the last membership entry among those
+  std::uint64_t persisted_index_ = 0;   // last entry that core_ knows to be durable
 
   struct LeaderCommit {
     std::uint64_t term = 0;
@@ -199,7 +212,10 @@ class Consensus {
   std::uint64_t last_index_at_start_ = 0;
   bool ready_ = false;
   std::string suspended_;  // the reason for the last suspension
+  bool stalled_ = false;   // the suspension lasts until the queued writes have ended
   io::Timer timer_;
+  std::uint64_t awaited_index_ = 0;  // committed by others, but not durable here when stall_timer_ was set
+  io::Timer stall_timer_;
 };
 
 }  // namespace walrus::raft

@@ -34,7 +34,7 @@ Status Consensus::bootstrap(const Members& members) {
 void Consensus::begin_group(const Members& members) {
   const bool untouched = found() == Found::kJoining && *stored_.vote() == Vote{};
   if (!core_ || !(untouched || found() == Found::kUnfinishedBootstrap)) return;
-  core_.reset();
+  forget_core();
   if (auto status = bootstrap(members); !status) return suspend_or_fail(status.error());
   start();
 }
@@ -51,6 +51,8 @@ void Consensus::start() {
   core_.emplace(id(), options_.timing, loop_.random());
   const Snapshot& snapshot = stored_.snapshot();
   reported_index_ = snapshot.index;
+  reported_members_ = 0;
+  persisted_index_ = stored_.log().last_index();
   auto update = core_->start(loop_.now(), *stored_.vote(), snapshot.index > 0 ? &snapshot : nullptr,
                              stored_.log().first_index(), stored_.log().entries());
   members_ = core_->members();
@@ -72,9 +74,7 @@ Status Consensus::rewrite_files() {
 
 void Consensus::stop() {
   stopped_ = true;
-  timer_.cancel();
-  core_.reset();
-  snapshot_writer_.cancel();
+  forget_core();
   stored_.close();
 }
 

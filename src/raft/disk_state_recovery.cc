@@ -1,7 +1,6 @@
 // DiskState: the start, the witness, and what is done about damage.
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <chrono>
 
 #include "base/log.h"
@@ -20,11 +19,11 @@ bool is_damage(const auto& result) { return !result && result.error().code == Er
 }  // namespace
 
 Result<std::optional<Snapshot>> DiskState::load() {
-  witness_timer_.cancel();
   close();
+  set_snapshot({}, 0);
   WALRUS_TRY(disk_.sync_directory(directory_));  // a crash may have come between the rename of a file and its sync
   Result<std::optional<Witness>> read = std::nullopt;
-  if (!recovery_.witness.empty()) read = read_witness(witness_);
+  if (!recovery_.witness.empty()) read = read_witness(witness_.file());
   if (!read && !is_damage(read)) return fail(read.error());
   const std::optional<Witness> witness = read.value_or(std::nullopt);
 
@@ -34,7 +33,6 @@ Result<std::optional<Snapshot>> DiskState::load() {
     WALRUS_TRY(save_witness());
     return snapshot;
   }
-  witness_timer_.cancel();
   close();
   if (is_damage(snapshot) && recovery_.may_rejoin && (witness ? witness->has_other_voters : recovery_.expects_peers)) {
     damage_ = snapshot.error().detail;
@@ -94,7 +92,7 @@ Status DiskState::load_id(const std::optional<Witness>& witness) {
   if (!witness || witness->id == id_) return {};
   WALRUS_ASSIGN(const Members all, members());
   if (own || find_member(all, witness->id) == nullptr) {
-    return fail(ErrorCode::kCorrupt, directory_ + ": the files are of another member than " + witness_.path());
+    return fail(ErrorCode::kCorrupt, directory_ + ": the files are of another member than " + witness_.file().path());
   }
   id_ = witness->id;
   WALRUS_TRY(save_member_id(disk_, directory_, id_));
@@ -110,7 +108,8 @@ void DiskState::note_mended(const std::string& what) {
 /// A crash at any point leaves a directory that counts as damaged, or that of the new member.
 Status DiskState::begin_anew(RaftId id) {
   const LogPosition unreachable{.sequence = UINT64_MAX};
-  WALRUS_TRY(witness_.write(encode_witness({.id = id_, .vote = {}, .log = unreachable, .has_other_voters = true})));
+  WALRUS_TRY(
+      witness_.file().write(encode_witness({.id = id_, .vote = {}, .log = unreachable, .has_other_voters = true})));
   WALRUS_TRY(disk_.make_durable_directories(recovery_.quarantine));
   WALRUS_ASSIGN(const auto names, disk_.list(directory_));
   for (const std::string& name : names) {
@@ -121,8 +120,8 @@ Status DiskState::begin_anew(RaftId id) {
   WALRUS_TRY(disk_.sync_directory(recovery_.quarantine));
   WALRUS_TRY(save_member_id(disk_, directory_, id));
   id_ = id;
-  snapshot_ = {};
-  snapshot_bytes_ = 0;
+  set_snapshot({}, 0);
+  has_other_voters_ = true;
   Status begun = open_log({});
   if (begun) begun = save_vote({});
   if (begun) {
@@ -133,47 +132,45 @@ Status DiskState::begin_anew(RaftId id) {
   return begun;
 }
 
+/// A failure leaves the member running, so these writes are not queued.
 Status DiskState::rewrite() {
+  WALRUS_TRY(writes_.finish());
   WALRUS_TRY(disk_.make_durable_directories(directory_));
   if (id_ != first_id_) WALRUS_TRY(save_member_id(disk_, directory_, id_));
-  witness_.close();
-  if (vote_) WALRUS_TRY(save_vote(Vote(*vote_)));
+  witness_.file().close();
+  if (vote_) WALRUS_TRY(raft::save_vote(disk_, directory_, *vote_));
+  WALRUS_TRY(save_witness());
   WALRUS_TRY(log_->rewrite());
-  follow_log(false);
+  follow_log();
   return {};
 }
 
-/// An existing witness must never have an earlier vote than one that the member has sent. On a full disk there may be
-/// no witness for a while.
+/// REQUIRES: no write is queued.
 Status DiskState::save_witness() {
-  witness_timer_.cancel();
-  if (recovery_.witness.empty() || !vote_ || !log_) return {};
-  WALRUS_ASSIGN(const Members all, members());
-  const auto is_other_voter = [this](const Member& one) {
-    return one.role == MemberRole::kVoter && one.raft_id != id_;
-  };
-  witnessed_ = log_->position();
-  const Status written =
-      witness_.write(encode_witness({.id = id_,
-                                     .vote = *vote_,
-                                     .log = witnessed_,
-                                     .has_other_voters = all.empty() || std::ranges::any_of(all, is_other_voter)}));
-  return written || disk_.exists(witness_.path()).value_or(true) ? written : Status();
+  find_other_voters();
+  if (!vote_) return {};
+  return witness_.save({id_, *vote_, log_->writer().position(), has_other_voters_});
+}
+
+/// REQUIRES: no write is queued.
+void DiskState::follow_log() {
+  find_other_voters();
+  witness_.follow_log(log_->writer().position(), has_other_voters_, false);
+  flush_witness_soon();
 }
 
 void DiskState::flush_witness() {
-  if (!log_ || log_->position() == witnessed_) return;
-  const Status saved = save_witness();
-  if (!saved) log::warn("raft: {}; a loss of the log's end may go unnoticed", saved.error().message());
+  if (writes_.finish()) witness_.flush();
 }
 
-void DiskState::follow_log(bool members_changed) {
-  if (recovery_.witness.empty() || log_->position() == witnessed_) return;
-  if ((members_changed || log_->position().sequence != witnessed_.sequence) && witness_.is_open()) {
-    flush_witness();
-  } else if (!witness_timer_.armed()) {
-    witness_timer_ = loop_.after(kWitnessDelay, [this] { flush_witness(); });
-  }
+void DiskState::flush_witness_soon() {
+  if (recovery_.witness.empty() || witness_timer_.armed()) return;
+  witness_timer_ = loop_.after(kWitnessDelay, [this] {
+    writes_.add([this] {
+      witness_.flush();
+      return Status();
+    });
+  });
 }
 
 }  // namespace walrus::raft

@@ -1,25 +1,17 @@
 #include "raft/log.h"
 
-#include <fmt/format.h>
-
-#include <utility>
+#include <vector>
 
 #include "base/assert.h"
-#include "base/code_probe.h"
-#include "base/log.h"
 
 namespace walrus::raft {
-namespace {
-
-namespace format = log_format;
-
-constexpr std::string_view kUnfinishedLog = "log.new";
-
-}  // namespace
 
 Result<Log> Log::open(io::Disk& disk, LogOptions options) {
   Log log(disk, std::move(options));
-  WALRUS_TRY(log.load());
+  WALRUS_ASSIGN(LogFiles found, log.writer_.open());
+  log.first_index_ = found.first_index;
+  log.entries_ = std::move(found.entries);
+  for (const Entry& entry : log.entries_) log.bytes_ += entry.payload.size();
   return log;
 }
 
@@ -34,141 +26,39 @@ std::uint64_t Log::term_of(std::uint64_t index) const {
 }
 
 Status Log::append(std::uint64_t first, std::span<const Entry> entries) {
-  if (poisoned_) return fail(ErrorCode::kPoisoned, options_.directory);
-  WALRUS_ASSERT(first >= first_index_ && first <= last_index() + 1 && !entries.empty());
-  if (first <= last_index()) {
-    if (auto status = start_file(first, false); !status) return poison(status.error());
-    truncate_memory(first);
-  }
-  if (auto status = append_to_file(first, entries); !status) return poison(status.error());
-  for (const Entry& entry : entries) {
-    bytes_ += entry.payload.size();
-    entries_.push_back(entry);
-  }
-  return {};
-}
-
-Status Log::append_to_file(std::uint64_t first, std::span<const Entry> entries) {
-  std::string bytes = format::encode_append(header_, appends_ + 1, first, entries);
-  if (end_ + bytes.size() > options_.file_bytes && appends_ > 0) {
-    WALRUS_TRY(start_file(first, false));
-    bytes = format::encode_append(header_, appends_ + 1, first, entries);
-  }
-  WALRUS_TRY(file_->write(end_, bytes));
-  WALRUS_TRY(file_->sync());
-  end_ += bytes.size();
-  ++appends_;
-  return {};
-}
-
-Status Log::remove_prefix(std::uint64_t keep_from) {
-  if (poisoned_) return fail(ErrorCode::kPoisoned, options_.directory);
-  WALRUS_ASSERT(keep_from <= last_index() + 1);
-  drop_memory_prefix(keep_from);
-  while (files_.size() > 1 && end_of_log_file(files_, 0) <= keep_from) {
-    const Status removed = disk_->remove(path_of(files_.front().sequence));
-    if (!removed && removed.error().code != ErrorCode::kNotFound) return removed;
-    files_.erase(files_.begin());
-    WALRUS_TRY(disk_->sync_directory(options_.directory));  // one by one: a crash must not leave a gap
-  }
+  WALRUS_TRY(writer_.append(first, entries));
+  append_in_memory(first, entries);
   return {};
 }
 
 Status Log::restart(std::uint64_t next_index) {
-  if (poisoned_) return fail(ErrorCode::kPoisoned, options_.directory);
-  if (auto status = start_file(next_index, true); !status) return poison(status.error());
+  WALRUS_TRY(writer_.replace(next_index, {}));
   entries_.clear();
   bytes_ = 0;
   first_index_ = next_index;
-  return remove_prefix(next_index);
-}
-
-Status Log::rewrite() {
-  if (poisoned_) return fail(ErrorCode::kPoisoned, options_.directory);
-  const std::vector<Entry> entries(entries_.begin(), entries_.end());
-  const std::string path = path_of(header_.sequence + 1);
-  if (auto status = start_file(first_index_, true, entries); !status) {
-    if (disk_->exists(path).value_or(true)) return poison(status.error());
-    (void)disk_->remove(options_.directory + "/" + std::string(kUnfinishedLog));
-    return status;
-  }
-  return remove_prefix(first_index_);
-}
-
-/// Continues the log at `first_index` in a new file. The rename is the commit point.
-Status Log::start_file(std::uint64_t first_index, bool restarts, std::span<const Entry> entries) {
-  const std::uint64_t sequence = files_.empty() ? 1 : files_.back().sequence + 1;
-  const format::FileHeader header{.sequence = sequence,
-                                  .first_index = first_index,
-                                  .salt = static_cast<std::uint32_t>(options_.salt ^ (sequence * 0x9e3779b9u)),
-                                  .restarts = restarts};
-  const std::string unfinished = options_.directory + "/" + std::string(kUnfinishedLog);
-  WALRUS_ASSIGN(auto file, disk_->open(unfinished, {.mode = io::OpenOptions::Mode::kCreate}, nullptr));
-  WALRUS_TRY(file->truncate(0));
-  WALRUS_TRY(file->prewrite(options_.file_bytes));
-  const std::string bytes = format::encode_header(header) + format::encode_append(header, 1, first_index, entries);
-  WALRUS_TRY(file->write(0, bytes));
-  WALRUS_TRY(file->sync());
-  WALRUS_TRY(disk_->rename(unfinished, path_of(sequence)));
-  WALRUS_TRY(disk_->sync_directory(options_.directory));
-  file_ = std::move(file);
-  header_ = header;
-  appends_ = entries.empty() ? 0 : 1;
-  end_ = bytes.size();
-  files_.push_back({sequence, first_index});
   return {};
 }
 
-Status Log::load() {
-  WALRUS_ASSIGN(LogFiles log, read_log_files(*disk_, options_.directory));
-  if (options_.synced) WALRUS_TRY(check_log_end(log, options_.directory, *options_.synced, options_.file_bytes));
-  if (log.files.empty()) return start_file(1, true);
-  files_ = std::move(log.files);
-  first_index_ = log.first_index;
-  entries_ = std::move(log.entries);
-  for (const Entry& entry : entries_) bytes_ += entry.payload.size();
+Status Log::rewrite() { return writer_.replace(first_index_, std::vector<Entry>(entries_.begin(), entries_.end())); }
 
-  const std::string path = path_of(log.header.sequence);
-  WALRUS_ASSIGN(file_, disk_->open(path, {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr));
-  // After a failed sync the page cache may hold what the disk does not, and the next sync reports success all the same.
-  // So the content is written once more: only then does it count as stored.
-  WALRUS_TRY(file_->write(0, log.bytes));
-  WALRUS_TRY(file_->sync());
-  if (log.torn) {
-    code_probe<"a torn append is cut off the Raft log">();
-    log::warn("raft log: {}: an append that was not finished is cut off at {}", path, log.bytes.size());
-    return start_file(last_index() + 1, false);
-  }
-  if (options_.synced && log.size < options_.file_bytes) return start_file(last_index() + 1, false);
-  header_ = log.header;
-  appends_ = log.appends;
-  end_ = log.bytes.size();
-  return {};
-}
-
-void Log::truncate_memory(std::uint64_t from) {
-  while (last_index() >= from) {
+void Log::append_in_memory(std::uint64_t first, std::span<const Entry> entries) {
+  WALRUS_ASSERT(first >= first_index_ && first <= last_index() + 1 && !entries.empty());
+  while (last_index() >= first) {
     bytes_ -= entries_.back().payload.size();
     entries_.pop_back();
   }
-}
-
-void Log::drop_memory_prefix(std::uint64_t keep_from) {
-  while (first_index_ < keep_from) {
-    if (entries_.empty()) {
-      first_index_ = keep_from;
-      break;
-    }
-    bytes_ -= entries_.front().payload.size();
-    entries_.pop_front();
-    ++first_index_;
+  for (const Entry& entry : entries) {
+    bytes_ += entry.payload.size();
+    entries_.push_back(entry);
   }
 }
 
-Status Log::poison(Error error) {
-  poisoned_ = true;
-  file_.reset();
-  return fail(std::move(error));
+void Log::remove_prefix_in_memory(std::uint64_t keep_from) {
+  WALRUS_ASSERT(keep_from <= last_index() + 1);
+  for (; first_index_ < keep_from; ++first_index_) {
+    bytes_ -= entries_.front().payload.size();
+    entries_.pop_front();
+  }
 }
 
 }  // namespace walrus::raft

@@ -36,9 +36,9 @@ io::Flow<Status> copy_in_steps(io::Loop& loop, io::Disk& disk, std::string from_
     piece.resize(std::min<std::uint64_t>(size - at, kCopyStepBytes));
     WALRUS_CO_TRY(from->read(at, piece.data(), piece.size()));  // a short read fails the copy's checksum
     WALRUS_CO_TRY(to->write(at, piece));
-    if (at + piece.size() == size) co_return to->sync();
     WALRUS_CO_TRY(co_await io::completion<Status>(
         [&](auto done) { to->async_sync([to, done](Status synced) { done(std::move(synced)); }); }));
+    if (at + piece.size() == size) co_return Status();
     co_await io::delay(loop, kCopyStepPause);
   }
 }
@@ -73,7 +73,9 @@ io::Flow<> write_second_snapshot(io::Loop& loop, io::Disk& disk, std::string dir
   Status copied = remove_second_snapshot(disk, directory);
   if (copied) copied = co_await copy_in_steps(loop, disk, snapshot_path(directory, index), path + ".new");
   if (copied) copied = disk.rename(path + ".new", path);
-  if (copied) copied = disk.sync_directory(directory);
+  if (copied) {
+    copied = co_await io::completion<Status>([&](auto done) { disk.async_sync_directory(directory, loop, done); });
+  }
   if (copied) co_return;
   (void)remove_second_snapshot(disk, directory);
   log::warn("raft: the snapshot has no second copy until the next one or a restart: {}", copied.error().message());

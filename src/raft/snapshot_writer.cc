@@ -35,7 +35,6 @@ io::Flow<Status> SnapshotWriter::write(SnapshotSteps next_step) {
     }
     co_await io::delay(loop_, kSnapshotStepPause);
   }
-  if (!file_) co_return Status();
   WALRUS_CO_TRY(write_data());
   const std::string head = encode_snapshot_head(*snapshot_, file_bytes_);
   std::string trailer;
@@ -47,7 +46,9 @@ io::Flow<Status> SnapshotWriter::write(SnapshotSteps next_step) {
 
 Status SnapshotWriter::write_data() {
   std::string& data = snapshot_->data;
-  if (disk_.free_bytes(stored_.directory()).value_or(UINT64_MAX) < data.size() + limits::kLastReserveBytes) {
+  const bool is_large = file_bytes_ + data.size() >= kSnapshotWriteBytes;
+  if (is_large &&
+      disk_.free_bytes(stored_.directory()).value_or(UINT64_MAX) < data.size() + limits::kLastReserveBytes) {
     return fail(ErrorCode::kDiskFull, stored_.directory());
   }
   if (!file_) {
@@ -68,9 +69,11 @@ io::Flow<Status> SnapshotWriter::sync() {
 }
 
 Status SnapshotWriter::commit() {
-  Status saved = *outcome_;
-  if (saved) saved = file_ ? stored_.finish_snapshot(*snapshot_, file_bytes_) : stored_.save_snapshot(*snapshot_);
-  if (saved) file_.reset();
+  const Status saved = *outcome_;
+  if (saved) {
+    file_.reset();
+    stored_.queue_snapshot(*snapshot_, file_bytes_);
+  }
   cancel();
   return saved;
 }

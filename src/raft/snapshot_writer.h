@@ -1,8 +1,8 @@
 // Writes a member's own snapshot while the member goes on. In one piece, a large state would delay the heartbeats for
 // longer than an election timeout.
 //
-// Happy path: start(), and once `on_ended` has run, or ended() is true at once, commit(). A small state stays in memory
-// until then. A large one goes to an unfinished file, a few megabytes at a time.
+// Happy path: start(), and commit() once `on_ended` has run. The state goes to an unfinished file, a few megabytes at a
+// time.
 //
 // Failure: commit() has the error. A large snapshot fails with kDiskFull before it takes the last space. Loop thread
 // only.
@@ -31,7 +31,7 @@ class SnapshotWriter {
   const Snapshot* pending() const { return snapshot_ ? &*snapshot_ : nullptr; }
   void start(PendingSnapshot pending);
   bool ended() const { return outcome_.has_value(); }
-  /// Makes the pending snapshot the newest one, durably. REQUIRES: ended().
+  /// Makes the pending snapshot the newest one. REQUIRES: ended().
   Status commit();
   void cancel();
 
@@ -47,9 +47,9 @@ class SnapshotWriter {
   DiskState& stored_;
   io::Task on_ended_;
   std::optional<Snapshot> snapshot_;  // with the data that is not in the file
-  std::shared_ptr<io::File> file_;    // null while the snapshot is small
-  std::uint64_t file_bytes_ = 0;      // bytes of data in the file
-  std::uint32_t crc_ = 0;             // of the data in the file
+  std::shared_ptr<io::File> file_;
+  std::uint64_t file_bytes_ = 0;  // bytes of data in the file
+  std::uint32_t crc_ = 0;         // of the data in the file
   std::optional<Status> outcome_;
   io::Timer notice_;
   io::RunningFlow flow_;

@@ -35,6 +35,8 @@ struct Metrics {
   std::uint64_t leader_changes = 0;  ///< terms with a leader that this node has seen, after the first
   std::uint64_t snapshot_bytes = 0;  ///< of the newest snapshot
   std::string suspended = {};        ///< why the member does not take part for now; empty when it does
+  bool stalled = false;              ///< it is suspended until its disk has caught up
+  bool writing = false;              ///< its files are behind its memory
   bool damaged = false;              ///< it is suspended until the group gives it a new id
   std::uint64_t mended_files = 0;    ///< damaged files that the member's start has replaced
   std::vector<NodeId> awaited = {};  ///< nodes that it must hear from before it votes (restart_wait.h)

@@ -13,6 +13,7 @@ using std::chrono::milliseconds;
 
 void TimeKeeper::keep_in(io::Disk& disk, std::string path) {
   disk_ = &disk;
+  writes_.emplace(loop_, disk);
   path_ = std::move(path);
   const auto text = disk.read_file(path_);
   if (!text && text.error().code == ErrorCode::kNotFound) return;
@@ -29,7 +30,7 @@ void TimeKeeper::observe(metadata::Version version) {
   passed_.observe(version, loop_.now(), loop_.wall_ms());
   observed_ = version != 0;
   watch_system_clock();
-  if (observed_ && loop_.now() >= next_save_) save();
+  if (observed_ && loop_.now() >= next_save_) queue_save();
 }
 
 void TimeKeeper::ask_others(io::Transport& transport, const metadata::View& view, NodeId self) {
@@ -53,13 +54,24 @@ Result<io::Message> TimeKeeper::tell() const {
 }
 
 void TimeKeeper::save() {
+  if (!writes_) return;
+  (void)writes_->finish();
+  queue_save();
+  (void)writes_->finish();
+}
+
+void TimeKeeper::queue_save() {
   next_save_ = loop_.now() + kSaveInterval;
-  if (disk_ == nullptr || passed_.marks() == 0) return;
-  const Status saved = disk_->replace_file(path_, passed_.text());
-  if (!saved && !save_failed_) {
-    log::warn("{}: the count of passed time cannot be saved: {}; retried every minute", path_, saved.error().message());
-  }
-  save_failed_ = !saved;
+  if (!writes_ || !writes_->idle() || passed_.marks() == 0) return;
+  writes_->add([this, text = passed_.text()] {
+    const Status saved = disk_->replace_file(path_, text);
+    if (!saved && !save_failed_) {
+      log::warn("{}: the count of passed time cannot be saved: {}; retried every minute", path_,
+                saved.error().message());
+    }
+    save_failed_ = !saved;
+    return Status();
+  });
 }
 
 void TimeKeeper::watch_system_clock() {

@@ -7,7 +7,7 @@
 //
 // Failure: without a readable file the count restarts. A file that cannot be written is logged once, and retried.
 //
-// Loop thread only; its disk calls block it.
+// Loop thread only; keep_in() and save() block it.
 #pragma once
 
 #include <map>
@@ -19,6 +19,7 @@
 #include "io/file.h"
 #include "io/loop.h"
 #include "io/transport.h"
+#include "io/write_queue.h"
 #include "metadata/state/view.h"
 
 namespace walrus::controller {
@@ -45,6 +46,7 @@ class TimeKeeper {
   const PassedTime& passed() const { return passed_; }
 
  private:
+  void queue_save();
   void watch_system_clock();
 
   io::Loop& loop_;
@@ -52,13 +54,14 @@ class TimeKeeper {
   std::string path_;
   PassedTime passed_;
   io::TimePoint next_save_{};
-  bool save_failed_ = false;
+  bool save_failed_ = false;                  // only the queued writes use it
   bool observed_ = false;                     // whether a version was observed since the start
   std::map<NodeId, io::TimePoint> next_ask_;  // max() once the node has responded
 
   std::optional<std::int64_t> clock_ahead_ms_;  // system clock minus monotonic clock, as last logged
   bool step_seen_ = false;                      // the last check saw the clock jump; a second check confirms the jump
   io::TimePoint next_notice_{};
+  std::optional<io::WriteQueue> writes_;
   io::CallbackGuard guard_;
 };
 

@@ -241,6 +241,20 @@ void SimDisk::async_sync_directory(const std::string& path, Loop& loop, Done don
   });
 }
 
+std::unique_ptr<DiskWorker> SimDisk::make_worker(Loop& loop) {
+  return make_task_worker([this, &loop](Task work) {
+    complete_later([this, &loop, life = life_, work = std::move(work)]() mutable {
+      if (life->over) return;
+      loop.post([this, life, work = std::move(work)]() mutable {
+        if (life->over) return;
+        in_worker_ = true;
+        work();
+        in_worker_ = false;
+      });
+    });
+  });
+}
+
 Result<DiskSpace> SimDisk::space(const std::string& path) {
   WALRUS_TRY(begin(Operation::kOpen, path));
   if (!tree_.exists(path)) return fail(ErrorCode::kNotFound, path);

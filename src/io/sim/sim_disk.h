@@ -117,6 +117,7 @@ class SimDisk final : public Disk {
   Result<bool> exists(const std::string& path) override;
   Status sync_directory(const std::string& path) override;
   void async_sync_directory(const std::string& path, Loop& loop, Done done) override;
+  std::unique_ptr<DiskWorker> make_worker(Loop& loop) override;
   Result<DiskSpace> space(const std::string& path) override;
   Result<std::unique_ptr<DirectoryLock>> lock(const std::string& path) override;
   std::size_t max_open_files() const override { return max_open_files_; }
@@ -145,7 +146,9 @@ class SimDisk final : public Disk {
   void complete_later(Task effect);
   /// Adds a transfer to the queue of a disk whose bandwidth is limited.
   void enqueue(std::uint64_t bytes);
-  void block_until_idle() { world_.block_until(idle_at_); }
+  void block_until_idle() {
+    if (!in_worker_) world_.block_until(idle_at_);
+  }
   void end_life();
 
   SimWorld& world_;
@@ -161,6 +164,7 @@ class SimDisk final : public Disk {
   std::uint64_t changes_ = 0;
   std::uint64_t bytes_read_ = 0;
   bool powered_ = true;
+  bool in_worker_ = false;  // a worker's task runs, which has waited for the disk already
   Duration latency_low_ = std::chrono::microseconds(50);
   Duration latency_high_ = std::chrono::microseconds(500);
   std::uint64_t bytes_per_second_ = 0;

@@ -45,6 +45,7 @@ class MetadataCore final : public MetadataService, public raft::StateMachine, pu
   }
   void stop_waiting_for(NodeId node) override { member_->restart_wait().skip(node); }
   Status rewrite_files() override { return member_->rewrite_files(); }
+  void finish_writes() override { member_->finish_writes(); }
   void flush_witness() override { member_->flush_witness(); }
   bool ready() const override { return feed_.view()->version() > 0; }
   bool is_leader() const override { return member_->leads(); }
@@ -67,7 +68,6 @@ class MetadataCore final : public MetadataService, public raft::StateMachine, pu
 
   // raft::Host.
   void send(NodeId to, raft::Message message) override;
-  void flush() override { transport_.flush(); }
   bool sending_snapshot(NodeId to) override { return snapshot_sender_.sending(to); }
   void state_changed() override;
   void failed(const Error& error) override;

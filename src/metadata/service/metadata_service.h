@@ -111,6 +111,8 @@ class MetadataService {
   virtual void stop_waiting_for(NodeId node) = 0;
   /// As raft::Consensus::rewrite_files(). Blocking.
   virtual Status rewrite_files() = 0;
+  /// As raft::Consensus::finish_writes(). Blocking.
+  virtual void finish_writes() = 0;
   /// As raft::DiskState::flush_witness(). Blocking.
   virtual void flush_witness() = 0;
 

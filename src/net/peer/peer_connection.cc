@@ -220,10 +220,6 @@ error_code PeerConnection::write_some() {
   return error;
 }
 
-void PeerConnection::flush() {
-  if (open_ && write_scheduled_ && !queue_.empty()) std::ignore = write_some();
-}
-
 void PeerConnection::write() {
   while (!queue_.empty()) {
     const error_code error = write_some();

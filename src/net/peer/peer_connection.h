@@ -48,8 +48,6 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   /// kOverloaded when the queue is full, except for a reply; kTooLarge, kUnavailable after the close; nothing is queued
   /// then.
   Status send(protocol::PeerFrameKind kind, std::uint64_t call_id, io::Message message);
-  /// Writes now what the socket takes. The rest, and any error, is left to the end of the turn.
-  void flush();
   void close();
   /// Closes the connection and runs `on_closed`, both in a posted task.
   void abort(std::string why);

@@ -46,10 +46,6 @@ PeerLink::PeerLink(PeerLinkContext& context, NodeId node, std::string address)
 
 void PeerLink::send(io::Message message) { std::ignore = dispatch(0, std::move(message)); }
 
-void PeerLink::flush() {
-  if (state_ == State::kReady) connection_->flush();
-}
-
 void PeerLink::call(io::Message message, io::Duration timeout, io::Reply reply) {
   const std::uint64_t id = next_call_++;
   Status dispatched = dispatch(id, std::move(message));

@@ -64,7 +64,6 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   PeerLink(PeerLinkContext& context, NodeId node, std::string address);
 
   void send(io::Message message);
-  void flush();
   void call(io::Message message, io::Duration timeout, io::Reply reply);
   void set_address(const std::string& address);
   /// Fails what is in flight, as when the connection breaks.

@@ -121,10 +121,6 @@ void PeerTransport::send(NodeId to, io::Message message) {
   if (const auto found = links_.find(to); found != links_.end()) found->second->send(std::move(message));
 }
 
-void PeerTransport::flush() {
-  for (const auto& [node, link] : links_) link->flush();
-}
-
 void PeerTransport::call(NodeId to, io::Message message, io::Duration timeout, io::Reply reply) {
   const auto found = links_.find(to);
   if (found != links_.end()) {

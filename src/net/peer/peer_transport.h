@@ -54,7 +54,6 @@ class PeerTransport final : public io::Transport {
   /// Also closes the connections that the node has opened: when it connects again it is told why it is refused.
   void forget(NodeId node) override;
   void send(NodeId to, io::Message message) override;
-  void flush() override;
   void call(NodeId to, io::Message message, io::Duration timeout, io::Reply reply) override;
   void call_address(const std::string& host_port, io::Message message, io::Duration timeout, io::Reply reply) override;
   bool connected(NodeId node) const override;

@@ -81,13 +81,15 @@ TEST_F(StoredViewTest, ContinuesAfterASnapshot) {
                                    .members_index = 1,
                                    .members = {{RaftId(7), NodeId(1), "a:1", raft::MemberRole::kVoter}},
                                    .data = state.snapshot()}));
-  ASSERT_TRUE(log_->remove_prefix(30));
+  log_->remove_prefix_in_memory(30);
+  ASSERT_TRUE(log_->writer().remove_prefix(30));
   EXPECT_EQ(topics(), 50u);
 }
 
 TEST_F(StoredViewTest, NamesWhatIsMissing) {
   for (int i = 0; i < 50; ++i) append(raft::EntryType::kCommand, create(i));
-  ASSERT_TRUE(log_->remove_prefix(30));
+  log_->remove_prefix_in_memory(30);
+  ASSERT_TRUE(log_->writer().remove_prefix(30));
   EXPECT_EQ(read_stored_view(disk_, kDirectory).error().code, ErrorCode::kCorrupt);
   EXPECT_EQ((*read_stored_view(disk_, "/nowhere"))->topic_count(), 0u);
 }

@@ -166,6 +166,7 @@ struct HandFed {
                     .commit = commit,
                     .entries = std::move(entries)};
     node.member->receive(NodeId(2), std::move(message));
+    group.run_until([this] { return !node.member->metrics().writing; });
   }
   Entry command(const std::string& text) const { return {term, EntryType::kCommand, payload_of_command(text)}; }
   Entry change(const Members& members) const { return {term, EntryType::kChange, encode_members(members)}; }
@@ -272,7 +273,7 @@ TEST(Consensus, EntriesFromBeforeItsOwnSnapshotAreKnownAndNotAppendedAgain) {
   for (int i = 0; i < 30; ++i) all.push_back(fed.command(fmt::format("c{}", i)));
   fed.append(1, 1, all, 31);
   ASSERT_EQ(fed.node.member->applied_index(), 31u);
-  ASSERT_GT(fed.node.member->snapshot_index(), 20u);
+  ASSERT_TRUE(group.run_until([&] { return fed.node.member->snapshot_index() > 20; }, 10ms));
   std::vector<Message> answers;
   group.tamper = [&](NodeId, Message& message) {
     answers.push_back(message);

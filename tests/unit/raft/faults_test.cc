@@ -35,6 +35,7 @@ class Faults {
     for (auto& [id, node] : group_.nodes) {
       node->disk->set_capacity(UINT64_MAX);
       node->disk->set_hook({});
+      node->disk->set_latency(50us, 500us);
       if (node->loop->paused()) node->loop->resume();
     }
     collect_dead();
@@ -56,7 +57,7 @@ class Faults {
 
   void one_fault() {
     GroupNode& node = any();
-    switch (random_.below(10)) {
+    switch (random_.below(12)) {
       case 0:
         if (node.up()) crash(node);
         break;
@@ -82,6 +83,12 @@ class Faults {
       case 7:
         for (auto& [id, other] : group_.nodes) other->disk->set_capacity(UINT64_MAX);
         break;
+      case 8:
+        node.disk->set_latency(50us, random_.chance(0.2) ? 4s : 200ms);
+        break;
+      case 9:
+        node.disk->set_latency(50us, 500us);
+        break;
       default:
         group_.heal();
         for (auto& [id, other] : group_.nodes) {
@@ -100,7 +107,9 @@ class Faults {
     node.expects_failure = true;
     auto left = std::make_shared<std::uint64_t>(random_.below(12));
     node.disk->set_hook([&node, left](const io::SimDisk::Event&) {
-      if ((*left)-- == 0) node.disk->power_off();
+      if ((*left)-- != 0) return;
+      node.disk->power_off();
+      node.failure = Error{ErrorCode::kIo, "the power is off"};  // a write in flight never ends
     });
   }
 
@@ -197,7 +206,7 @@ TEST(RaftFaults, AllOriginalMembersCanBeReplacedOneByOneUnderLoadAndCrashes) {
     group.start_voters(3);
     std::set<std::uint64_t> wanted{1, 2, 3};
     for (std::uint64_t next = 4; next <= 9; ++next) {
-      group.start_joiner(next);
+      group.start_joiner(next).disk->set_latency(50us, round % 2 == 0 ? 500us : 100ms);
       wanted.insert(next);
       if (next > 4) wanted.erase(next - 4);
       const auto limit = group.world.now() + 60s;
@@ -270,7 +279,7 @@ TEST(RaftFaults, AFullDiskIsWaitedOutAndNothingAcknowledgedIsLost) {
   GroupNode& node = group.node(1);
   for (int i = 0; i < 20; ++i) group.propose_and_wait();
   node.disk->set_capacity(1);
-  for (int i = 0; i < 200 && node.member->leads(); ++i) group.propose(node);
+  for (int i = 0; i < 200 && group.propose(node) != 0; ++i) group.world.run_for(1ms);
   EXPECT_FALSE(node.member->leads()) << "it must have run out of space";
   group.world.run_for(5s);
   EXPECT_FALSE(node.member->leads());
@@ -289,7 +298,7 @@ TEST(RaftFaults, WithoutAFileToOpenSnapshotsWaitAndThenTheMember) {
   for (int i = 0; i < 40; ++i) group.propose_and_wait();
   ASSERT_TRUE(node.member->leads());
   EXPECT_EQ(node.member->snapshot_index(), 0u);
-  for (int i = 0; i < 2000 && node.member->leads(); ++i) group.propose(node);
+  for (int i = 0; i < 2000 && group.propose(node) != 0; ++i) group.world.run_for(1ms);
   EXPECT_FALSE(node.member->leads()) << "the log must have needed another file";
   group.world.run_for(5s);
   node.disk->set_max_open_files(SIZE_MAX);
@@ -308,7 +317,7 @@ TEST(RaftFaults, AnIoErrorEndsTheMember) {
     node.expects_failure = true;
     node.disk->fail_nth(operation, 1, "/raft");
     group.propose(node);
-    ASSERT_TRUE(node.failure.has_value());
+    ASSERT_TRUE(group.run_until([&] { return node.failure.has_value(); }, 1ms));
     EXPECT_EQ(node.failure->code, ErrorCode::kIo);
     EXPECT_FALSE(node.member->leads());
     EXPECT_EQ(group.propose(node), 0u);

@@ -110,7 +110,8 @@ TEST_F(RaftLogTest, APrefixMayEndInsideAPartThatWasCutTwice) {
     for (std::uint64_t i = 1; i <= 60; ++i) ASSERT_TRUE(log.append(i, std::vector{entry(1, "a")}));
     for (std::uint64_t i = 50; i <= 55; ++i) ASSERT_TRUE(log.append(i, std::vector{entry(2, "b")}));
     for (std::uint64_t i = 40; i <= 60; ++i) ASSERT_TRUE(log.append(i, std::vector{entry(3, "c")}));
-    ASSERT_TRUE(log.remove_prefix(52));
+    log.remove_prefix_in_memory(52);
+    ASSERT_TRUE(log.writer().remove_prefix(52));
   }
   const Log log = open_ok();
   EXPECT_EQ(log.first_index(), 40u);
@@ -122,7 +123,8 @@ TEST_F(RaftLogTest, ARemovedPrefixFreesFilesAndKeepsTheRest) {
   Log log = open_ok();
   for (std::uint64_t i = 1; i <= 200; ++i) ASSERT_TRUE(log.append(i, std::vector{entry(1, std::string(100, 'x'))}));
   const std::size_t before = files().size();
-  ASSERT_TRUE(log.remove_prefix(150));
+  log.remove_prefix_in_memory(150);
+  ASSERT_TRUE(log.writer().remove_prefix(150));
   EXPECT_EQ(log.first_index(), 150u);
   EXPECT_EQ(log.find(149), nullptr);
   EXPECT_LT(files().size(), before / 2);
@@ -289,7 +291,8 @@ TEST_F(RaftLogTest, WhateverAPowerCutLeavesAtAnyChangeIsTheLogBeforeOrAfterTheSt
                           after.entries.begin() + static_cast<std::ptrdiff_t>(keep - model.first));
       after.first = keep;
       allowed = {model, after};
-      ASSERT_TRUE(log.remove_prefix(keep));
+      log.remove_prefix_in_memory(keep);
+      ASSERT_TRUE(log.writer().remove_prefix(keep));
     } else if (choice == 1) {
       after.first = model.last() + 1 + random() % 20;
       after.entries.clear();

@@ -34,7 +34,8 @@ class LargeSnapshot : public testing::Test {
   Status write() {
     start();
     EXPECT_TRUE(world_.run_until([this] { return ended_; }, std::chrono::seconds(10)));
-    return writer_.commit();
+    WALRUS_TRY(writer_.commit());
+    return stored_.finish_writes();
   }
   bool has_snapshot_file() {
     return std::ranges::any_of(*disk_.list("/raft"), [](const auto& name) { return name.starts_with("snapshot"); });
