@@ -4,6 +4,7 @@
 #include <bit>
 #include <iterator>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "base/log.h"
@@ -79,10 +80,14 @@ void Failover::report(Problems& problems) const {
     const auto& replicas = partition->last().replicas;
     const auto reporter = std::ranges::find_if(replicas, [&](NodeId node) { return view->is_up(node); });
     if (reporter == replicas.end() || *reporter != self_) continue;
+    std::string advice =
+        "Start the nodes that are down, and mend broken links; after a restart a failover waits for them for "
+        "--restart-wait-s. If all reach each other, their logs tell why.";
+    if (with_damage_.contains(id)) {
+      advice += " A replica is damaged: `walrus-cli topic recover --lose-data` goes on with what the others have.";
+    }
     problems.add(ProblemKind::kUnwritable, partition->name, "a failover does not find the end of the open segment",
-                 "Start the nodes that are down, and mend broken links; after a restart a failover waits for them for "
-                 "--restart-wait-s. If all reach each other, their logs tell why; when replicas are damaged, "
-                 "`walrus-cli topic recover --lose-data` goes on with what the others have.");
+                 advice);
   }
 }
 
@@ -101,6 +106,7 @@ void Failover::drop_deleted_partitions(const metadata::View& now) {
   std::erase_if(hand_overs_, deleted);
   std::erase_if(turns_, deleted);
   std::erase_if(sealing_since_, deleted);
+  std::erase_if(with_damage_, [&](PartitionId id) { return now.find_partition(id) == nullptr; });
 }
 
 /// An attempt may be waiting for the records of a node that is now down.
@@ -126,6 +132,7 @@ void Failover::follow_partition(const metadata::PartitionInfo* before, const met
   } else {
     sealing_since_.erase(partition.id);
     hand_overs_.erase(partition.id);
+    with_damage_.erase(partition.id);
   }
   if (is_recoverer(partition, self_) && !turns_.contains(partition.id)) {
     Turn& begun = turns_[partition.id];
@@ -153,6 +160,7 @@ io::Flow<> Failover::take_over(PartitionId id) {
       warn_of_failure(*partition, attempts, sealed.error());
     } else {
       warn_of_failure(*partition, attempts, found.error());
+      if (attempt.recovery->found_damage()) with_damage_.insert(id);
       const auto earlier = hand_overs_.find(id);
       const unsigned hand_overs = earlier == hand_overs_.end() ? 0 : earlier->second;
       if (should_hand_over(found.error().code, attempts, hand_overs)) {

@@ -15,6 +15,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -78,6 +79,7 @@ class Failover {
   std::map<PartitionId, Turn> turns_;           // partitions whose last segment this node must seal
   std::map<PartitionId, unsigned> hand_overs_;  // how often this node has handed over the last segment
   std::map<PartitionId, io::TimePoint> sealing_since_;
+  std::set<PartitionId> with_damage_;  // an attempt of this node has met a damaged replica of the last segment
   metadata::MetadataClient::Subscription subscription_;
   std::function<void(storage::SegmentKey)> on_incomplete_;
   io::CallbackGuard guard_;

@@ -94,7 +94,11 @@ void PartitionLeader::on_progress() {
   const bool waits = (needs_failover || (failed && state_ == State::kLeading)) && !placement_.may_end_after_failure();
   if (needs_failover && !failed && !leader_.opened()) context_.options.report_slow_disk();  // no durable promise yet
   if (needs_failover && !waits) {
-    request_failover(leader_.ended() ? "its leader's disk failed" : "too few replicas respond to its leader");
+    if (failed) {
+      request_failover("its leader's disk failed");
+    } else {
+      context_.seals.ask_for_lack_of_quorum(partition_, epoch(), context_.loop.now());
+    }
   }
   if (needs_failover || waits) {
     ask_again_ = context_.loop.after(kSealRetryDelay, [this] { on_progress(); });

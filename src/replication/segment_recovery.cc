@@ -169,6 +169,8 @@ io::Flow<> SegmentRecovery::fence(NodeId node) {
     }
     if (response && given_up) response->suspect = true;
     const bool responded = response && counts(options_, *response);
+    const bool is_suspect = response ? response->suspect : response.error().code == ErrorCode::kCorrupt;
+    found_damage_ = found_damage_ || (is_suspect && !responded);
     if (own && !responded) {
       co_return finish(fail(ErrorCode::kPoisoned,
                             response ? "damage was found in this node's replica" : response.error().message()));

@@ -67,6 +67,8 @@ class SegmentRecovery {
   void start();
   void stop();
   Epoch seal_epoch() const { return options_.seal_epoch; }
+  /// A replica is damaged, or may have lost records, so its response does not count.
+  bool found_damage() const { return found_damage_; }
 
  private:
   io::Flow<> recover();
@@ -92,6 +94,7 @@ class SegmentRecovery {
   ReplicaTable& replicas_;
   const RecoveryOptions options_;
   Done done_;  // empty once the recovery has ended
+  bool found_damage_ = false;
   FenceResponses responses_;
   std::vector<std::shared_ptr<FollowerLink>> links_;
   io::Timer timeout_;
