@@ -97,6 +97,12 @@ INSTANTIATE_TEST_SUITE_P(LeaderTrouble, HungDisk,
                                          Policies{"TopicAlwaysOnNodeNever", "never", " fsync=always"}),
                          [](const auto& each) { return each.param.name; });
 
+/// Raft's files are still written.
+void hang_log_volume(io::SimDisk& disk) {
+  disk.spare_workers();
+  disk.set_latency(24h, 24h);
+}
+
 // The other two replicas acknowledge the leader's records. Nobody would ask for a roll before the segment is full.
 TEST(LeaderTrouble, ALeaderWhoseDiskHangsGivesTheTopicAway) {
   SimCluster cluster({.seed = 8, .nodes = 3, .replication_factor = 3, .segment_entries = 1'000'000});
@@ -105,10 +111,29 @@ TEST(LeaderTrouble, ALeaderWhoseDiskHangsGivesTheTopicAway) {
   const NodeId leader = leader_of(cluster, "logs");
   const NodeId other(leader == NodeId(1) ? 2 : 1);
   ASSERT_EQ(ask(cluster, other, "PUT logs x"), "OK");
-  cluster.disk(leader).set_latency(24h, 24h);
+  hang_log_volume(cluster.disk(leader));
   EXPECT_EQ(ask(cluster, other, "PUT logs y"), "OK");
   EXPECT_TRUE(cluster.world().run_until([&] { return leader_of(cluster, "logs") != leader; }, 10s));
   EXPECT_EQ(ask(cluster, leader, "PUT logs z"), "OK") << "its clients are served by the next leader";
+}
+
+TEST(LeaderTrouble, ANodeWhoseRaftFilesHangTooSendsItsClientsAway) {
+  for (const NodeId victim : {NodeId(1), NodeId(2)}) {  // the Raft leader, and a follower
+    SimCluster cluster({.seed = 8, .nodes = 3, .replication_factor = 3, .segment_entries = 1'000'000});
+    ASSERT_TRUE(cluster.form());
+    std::string topic;
+    for (int i = 0; topic.empty() || leader_of(cluster, topic) != victim; ++i) {
+      topic = "t" + std::to_string(i);
+      ASSERT_EQ(ask(cluster, victim, "REGISTER " + topic), "OK");
+    }
+    ASSERT_EQ(ask(cluster, NodeId(3), "PUT " + topic + " x"), "OK");
+    cluster.disk(victim).set_latency(24h, 24h);
+    EXPECT_EQ(ask(cluster, NodeId(3), "PUT " + topic + " y"), "OK");
+    EXPECT_TRUE(cluster.world().run_until([&] { return leader_of(cluster, topic) != victim; }, 10s));
+    cluster.world().run_for(5s);
+    EXPECT_TRUE(ask(cluster, victim, "PUT " + topic + " z").contains("not carried out, try again at another node"));
+    EXPECT_EQ(ask(cluster, NodeId(3), "PUT " + topic + " z"), "OK");
+  }
 }
 
 // The disk hangs with as many writes as it takes at once, all of other topics. The last topics have no write in flight
@@ -123,7 +148,7 @@ TEST(LeaderTrouble, ALeaderWhoseDiskHangsForOthersGivesTheTopicAway) {
     if (leader_of(cluster, name) == NodeId(1)) led.push_back(name);
   }
   ASSERT_EQ(led.size(), 14u) << "more than the logs of two shards write at once";
-  cluster.disk(NodeId(1)).set_latency(24h, 24h);
+  hang_log_volume(cluster.disk(NodeId(1)));
   const std::string large(limits::kWalSmallWrite, 'x');
   std::vector<std::shared_ptr<Sink>> answers;
   for (const std::string& topic : led) {

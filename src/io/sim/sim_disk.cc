@@ -243,7 +243,7 @@ void SimDisk::async_sync_directory(const std::string& path, Loop& loop, Done don
 
 std::unique_ptr<DiskWorker> SimDisk::make_worker(Loop& loop) {
   return make_task_worker([this, &loop](Task work) {
-    complete_later([this, &loop, life = life_, work = std::move(work)]() mutable {
+    Task post = [this, &loop, life = life_, work = std::move(work)]() mutable {
       if (life->over) return;
       loop.post([this, life, work = std::move(work)]() mutable {
         if (life->over) return;
@@ -251,7 +251,8 @@ std::unique_ptr<DiskWorker> SimDisk::make_worker(Loop& loop) {
         work();
         in_worker_ = false;
       });
-    });
+    };
+    spares_workers_ ? post() : complete_later(std::move(post));
   });
 }
 

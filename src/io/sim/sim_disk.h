@@ -94,6 +94,8 @@ class SimDisk final : public Disk {
   void set_max_open_files(std::size_t files) { max_open_files_ = files; }
   /// Range of the virtual latency of asynchronous calls. Default 50 µs to 500 µs.
   void set_latency(Duration low, Duration high);
+  /// From now on, the work of a DiskWorker has no latency, as if Raft's files were on another volume.
+  void spare_workers() { spares_workers_ = true; }
   /// The disk serves writes and asynchronous reads in order, at this rate. A blocking sync holds its loop until the
   /// queue is empty. 0: no limit.
   void set_bandwidth(std::uint64_t bytes_per_second);
@@ -164,6 +166,7 @@ class SimDisk final : public Disk {
   std::uint64_t changes_ = 0;
   std::uint64_t bytes_read_ = 0;
   bool powered_ = true;
+  bool spares_workers_ = false;
   bool in_worker_ = false;  // a worker's task runs, which has waited for the disk already
   Duration latency_low_ = std::chrono::microseconds(50);
   Duration latency_high_ = std::chrono::microseconds(500);
