@@ -29,9 +29,9 @@ constexpr Duration kWindowWatchInterval = std::chrono::seconds(1);
 constexpr Duration kRatesFadeAfter = std::chrono::seconds(10);
 constexpr std::size_t kMaxGoneNames = 1'000;
 
-/// A stage is no longer waited for, until it has caught up, if it keeps the others idle for over a third of the time.
-constexpr unsigned kBlameOfIdleCheck = 2;
-constexpr unsigned kMaxBlame = 60;
+/// A stage is no longer waited for, until it has caught up, if it keeps the others idle for over half of the time.
+/// One that stands still is given up after a second.
+constexpr unsigned kMaxBlame = 100;
 
 /// A window that is still growing has a shorter queue.
 constexpr Duration kQueueLasts = std::chrono::seconds(1);
@@ -115,6 +115,10 @@ void Admission::enqueue(Sender& sender, std::uint64_t bytes) {
   sender.wanted_ = bytes;
   sender.turn_ = turns_.emplace(sender.virtual_time_ + static_cast<std::int64_t>(bytes), &sender);
   give_turns_soon();
+  begin_queue();
+}
+
+void Admission::begin_queue() {
   queued_at_ = loop_.turn_time();
   if (queue_since_) return;
   queue_since_ = queued_at_;
@@ -188,13 +192,18 @@ void Admission::follow_stages() {
   const bool is_idle = waits_for_stage_ && in_flight_ == overdraft_ && !turns_.empty();
   waits_for_stage_ = false;
   for (auto& [stage, blame] : stages_) {
-    if (!stage->queue_since_) blame = 0;
+    if (stage->has_caught_up()) blame = 0;
     if (blame >= kMaxBlame) continue;
-    const bool has_queue = !stage->turns_.empty();
-    blame = is_idle && has_queue ? blame + kBlameOfIdleCheck : blame - std::min(blame, 1U);
+    const bool has_queue = stage->has_queue();
+    blame = is_idle && has_queue ? blame + 1 : blame - std::min(blame, 1U);
     waits_for_stage_ = waits_for_stage_ || has_queue;
   }
   if (has_turn_to_give()) give_turns_soon();
+}
+
+bool Admission::has_given_up(const Stage& stage) const {
+  return std::ranges::any_of(stages_,
+                             [&](const Followed& one) { return one.stage == &stage && one.blame >= kMaxBlame; });
 }
 
 Duration Admission::background_pause(std::uint64_t bytes) const {

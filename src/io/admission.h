@@ -29,7 +29,16 @@
 
 namespace walrus::io {
 
-class Admission {
+/// A part of admitted work that may end after the work is done.
+class Stage {
+ public:
+  virtual ~Stage() = default;
+  virtual bool has_queue() const = 0;
+  /// The stage has had no queue for a while.
+  virtual bool has_caught_up() const = 0;
+};
+
+class Admission final : public Stage {
  public:
   class Sender;
   /// By the virtual time at which a sender's next work would end.
@@ -94,12 +103,20 @@ class Admission {
 
   /// `loop` outlives the object.
   Admission(Loop& loop, DelayWindow::Options options) : loop_(loop), window_(options) {}
-  ~Admission();
+  ~Admission() override;
   Admission(const Admission&) = delete;
   Admission& operator=(const Admission&) = delete;
 
-  /// `stage` admits a part of this work later. It lives as long as this object's timers run.
-  void add_stage(const Admission& stage) { stages_.push_back({&stage}); }
+  /// `stage` lives as long as this object's timers run.
+  void add_stage(const Stage& stage) { stages_.push_back({&stage}); }
+  /// Begins to follow the stages, as the first sender that waits does.
+  void begin_queue();
+  /// The stage is so much slower than the others that work does not wait for it.
+  bool has_given_up(const Stage& stage) const;
+  /// Senders wait, and so does work in this stage, which has not been given up.
+  bool follows(const Stage& stage) const { return queue_since_ && !stage.has_caught_up() && !has_given_up(stage); }
+  bool has_queue() const override { return !turns_.empty(); }
+  bool has_caught_up() const override { return !queue_since_; }
   /// How long background work should wait before it takes this many bytes of the same resources.
   Duration background_pause(std::uint64_t bytes) const;
 
@@ -115,8 +132,8 @@ class Admission {
   std::map<std::string, double> rates() const;
 
  private:
-  struct Stage {
-    const Admission* admission;
+  struct Followed {
+    const Stage* stage;
     unsigned blame = 0;  // grows while it keeps the other stages idle
   };
 
@@ -139,7 +156,7 @@ class Admission {
   std::uint64_t in_flight_ = 0;
   std::uint64_t overdraft_ = 0;
   Duration latency_{0};  // of the work that was done last
-  std::vector<Stage> stages_;
+  std::vector<Followed> stages_;
   bool waits_for_stage_ = false;
   Turns turns_;
   std::int64_t virtual_time_ = 0;  // in bytes: where the last turn began

@@ -25,9 +25,9 @@ bool DiskPace::moved(Offset high_watermark, Offset durable, io::TimePoint now) {
   if (slow_appends_ == 0) slow_since_ = followed_->begun;
   slow_appends_ = slow ? slow_appends_ + 1 : slow_appends_ / 2;
   followed_.reset();
-  latency_ = took;
   if (slow_appends_ < kMinAppends || now - slow_since_ < limits::kSlowAfter) return false;
   slow_appends_ = 0;
+  falls_behind_ = 2 * took > now - slow_since_;
   return true;
 }
 

@@ -19,8 +19,12 @@ class DiskPace {
 
   /// The high watermark or the leader's own durable end has moved. True once each time that the disk is found slow.
   bool moved(Offset high_watermark, Offset durable, io::TimePoint now);
-  /// How long the leader's disk took for the last append that was followed.
-  io::Duration latency() const { return latency_; }
+  /// When the disk was last found slow, it had taken less than half as many records as the quorum since it became so.
+  bool falls_behind() const { return falls_behind_; }
+  /// The quorum has the followed append, and the leader's disk has lacked it for this long.
+  bool lacks_append_for(io::Duration time, io::TimePoint now) const {
+    return followed_ && followed_->quorum_took && now - followed_->begun - *followed_->quorum_took >= time;
+  }
 
  private:
   struct Append {
@@ -32,7 +36,7 @@ class DiskPace {
   std::optional<Append> followed_;
   unsigned slow_appends_ = 0;  // halved by each append that is not slow: followers have bad moments, too
   io::TimePoint slow_since_{};
-  io::Duration latency_{0};
+  bool falls_behind_ = false;
 };
 
 }  // namespace walrus::replication

@@ -67,10 +67,12 @@ bool FollowerLink::may_send() const {
 
 bool FollowerLink::makes_progress() const {
   if (mode_ != Mode::kStreaming) return false;
-  return window_->acknowledged_at > loop_.now() - limits::kQuorumTimeout || transport_.is_backlogged(options_.follower);
+  return window_->acknowledged_at() > loop_.now() - limits::kQuorumTimeout ||
+         transport_.is_backlogged(options_.follower);
 }
 
 void FollowerLink::appended(Offset first, const SharedBytes& batch) {
+  window_->on_appended(batch.size());
   if (first == next_ && may_send() && sender_.admit(batch.size())) return send({&batch, 1});
   if (first == next_ || unsent_bytes_ > 0) unsent_bytes_ += batch.size();
   pump();
@@ -78,8 +80,10 @@ void FollowerLink::appended(Offset first, const SharedBytes& batch) {
 
 void FollowerLink::pump() {
   while (may_send() && next_ < segment_.end()) {
-    // A message that filled the window would keep the other segments waiting.
-    const std::size_t max_bytes = std::min<std::size_t>(kMessageBytes, window_->admission.window().bytes() / 2);
+    // A message that filled the window would keep the other segments waiting. A limit below the smallest window would
+    // pass as small work, although the read returns a batch of any size.
+    const std::size_t max_bytes =
+        std::clamp<std::size_t>(window_->admission().window().bytes() / 2, io::DelayWindow::kMinBytes, kMessageBytes);
     const std::size_t expected = unsent_bytes_ > 0 ? std::min(unsent_bytes_, max_bytes) : max_bytes;
     if (!sender_.admit(expected)) return;
     reading_ = true;
@@ -155,7 +159,7 @@ void FollowerLink::on_response(Sent sent, const Result<ReplicateResponse>& respo
   if (acknowledged_) {
     const io::TimePoint now = loop_.turn_time();
     sender_.finish(sent.bytes, std::chrono::microseconds(microseconds_of(now) - sent.at_us));
-    if (sent.bytes > 0) window_->acknowledged_at = now;
+    if (sent.bytes > 0) window_->on_acknowledged(sent.bytes, now);
     delay_.reset();
     replica_failed_ = false;
     if (response->durable_end > durable_end_) {

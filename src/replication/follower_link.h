@@ -72,7 +72,7 @@ class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
  private:
   class Sender final : public io::Admission::Sender {
    public:
-    explicit Sender(FollowerLink& link) : io::Admission::Sender(link.window_->admission), link_(link) {}
+    explicit Sender(FollowerLink& link) : io::Admission::Sender(link.window_->admission()), link_(link) {}
 
    private:
     void on_turn() override { link_.pump(); }

@@ -147,15 +147,17 @@ void SegmentLeader::watch_quorum(io::Duration timeout) {
   });
 }
 
+bool SegmentLeader::own_disk_works() const {
+  return replicas_.store != nullptr && replicas_.store->written_at() > loop_.now() - limits::kQuorumTimeout;
+}
+
 /// A failover would only add work to replicas that are busy with other records.
 bool SegmentLeader::quorum_makes_progress() const {
   const Offset awaited = waiting_.front().end;
-  const bool own_disk_works =
-      replicas_.store != nullptr && replicas_.store->written_at() > loop_.now() - limits::kQuorumTimeout;
-  if (!opened_) return own_disk_works;
+  if (!opened_) return own_disk_works();
   const auto followers = std::ranges::count_if(
       links_, [awaited](const auto& link) { return link->durable_end() >= awaited || link->makes_progress(); });
-  return std::cmp_greater_equal(followers + (own_disk_works || segment_.durable_end() >= awaited ? 1 : 0),
+  return std::cmp_greater_equal(followers + (own_disk_works() || segment_.durable_end() >= awaited ? 1 : 0),
                                 quorum_.size());
 }
 
@@ -163,24 +165,43 @@ void SegmentLeader::watch_followers() {
   timeout_at_ = end();
   follower_timeout_ = loop_.after(limits::kFollowerTimeout, [this] {
     lagging_.clear();
+    bool has_late_replica = segment_.durable_end() < timeout_at_;
+    FollowerWindows* const windows = replicas_.windows;
     for (const auto& link : links_) {
-      if (link->durable_end() < timeout_at_) lagging_.push_back(link->follower());
+      if (link->durable_end() >= timeout_at_) continue;
+      has_late_replica = true;
+      const bool sets_pace = windows != nullptr && windows->writers_wait_for(link->follower());
+      if (!sets_pace || !link->makes_progress()) lagging_.push_back(link->follower());
     }
-    if (segment_.durable_end() < timeout_at_) lagging_.push_back(replicas_.self);
-    if (end() > timeout_at_ || !lagging_.empty()) watch_followers();
+    const bool own_disk_sets_pace = windows != nullptr && windows->writers_wait_for_own_disk() && own_disk_works();
+    if (segment_.durable_end() < timeout_at_ && !own_disk_sets_pace) lagging_.push_back(replicas_.self);
+    if (end() > timeout_at_ || has_late_replica) watch_followers();
     if (!lagging_.empty() && lags_) lags_();
   });
 }
 
 void SegmentLeader::watch_own_disk() {
-  if (!pace_.moved(high_watermark(), segment_.durable_end(), loop_.turn_time())) return;
-  // The other leaders keep a queue of about FollowerWindow::kTarget on a disk that they wait for.
-  const bool is_overloaded = replicas_.windows != nullptr && replicas_.windows->is_overloaded();
-  if (is_overloaded && pace_.latency() < 3 * FollowerWindow::kTarget) return;
+  const io::TimePoint now = loop_.turn_time();
+  const bool is_slow = pace_.moved(high_watermark(), segment_.durable_end(), now);
+  if (!pace_.lacks_append_for(OwnDisk::kLate, now)) {
+    late_.reset();
+  } else if (!late_ && replicas_.windows != nullptr) {
+    late_.emplace(replicas_.windows->own_disk());
+    replicas_.windows->wait_for_replicas();
+  }
+  if (!is_slow || own_disk_is_only_full()) return;
   loop_.post(guard_.wrap([this] {
     lagging_ = {replicas_.self};
     if (lags_) lags_();
   }));
+}
+
+/// When all disks are full, the slowest has the queue, even if it is only a little slower than the others.
+bool SegmentLeader::own_disk_is_only_full() const {
+  const FollowerWindows* const windows = replicas_.windows;
+  if (windows == nullptr || windows->has_given_up_own_disk()) return false;
+  if (windows->is_overloaded()) return true;
+  return replicas_.store != nullptr && replicas_.store->is_saturated() && !pace_.falls_behind();
 }
 
 void SegmentLeader::confirm(io::Done done) {
@@ -224,6 +245,7 @@ void SegmentLeader::end_with(State state, const Error& error) {
   const bool ended_before = ended();
   state_ = std::max(state_, state);
   if (ended_before) return;
+  late_.reset();
   segment_.watch({});  // the segment may get another watcher, as a follower's
   for (const auto& link : links_) link->stop();
   fail_waiting(error);

@@ -22,6 +22,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -141,9 +142,11 @@ class SegmentLeader {
   void on_ack(std::size_t replica, Offset durable_end);
   void release_committed();
   void watch_quorum(io::Duration timeout);
+  bool own_disk_works() const;
   bool quorum_makes_progress() const;
   void watch_followers();
   void watch_own_disk();
+  bool own_disk_is_only_full() const;
   void start_round();
   void end_round(const Status& status);
   void end_with(State state, const Error& error);
@@ -164,6 +167,7 @@ class SegmentLeader {
   Offset timeout_at_;  // end() at the start of follower_timeout_
   std::vector<NodeId> lagging_;
   DiskPace pace_;
+  std::optional<OwnDisk::Late> late_;
   std::vector<io::Done> next_round_;  // wait for the next round
   std::vector<io::Done> this_round_;  // wait for the round in flight
   std::uint64_t round_ = 0;

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/limits.h"
 #include "tests/sim/health_checks.h"
 #include "tests/sim/text_client.h"
 #include "tests/sim/workloads/pipelined_producer.h"
@@ -50,12 +51,13 @@ class OverloadWorkload : public Workload {
         capacity_(kCapacities[run.options.seed % kCapacities.size()]) {}
 
   std::string stop() override {
+    cluster_.network().set_late(0, 0s);
+    cluster_.world().run_for(2 * limits::kPeerSilenceLimit);  // a link that a fault has broken may not show it yet
     const auto problems = [this] { return health_of(cluster_).text(); };
     if (const std::string left = run_.until_none(problems, 180s); !left.empty()) return "H2: " + left;
     if (!create(kBulkTopic, kBulkPartitionsOfNode * nodes_) || !create(kLightTopic, nodes_)) {
       return "L1: the topics are not created";
     }
-    cluster_.network().set_late(0, 0s);
     cluster_.network().set_replays(0, 0s, [](const io::Message&) { return false; });
     set_capacity(capacity_);
     const std::string wrong = overload();

@@ -197,7 +197,7 @@ class LaterStage final : public Admission::Sender {
 };
 
 TEST(Admission, WaitsForAStageThatIsALittleSlowerButNotForOneThatIsMuchSlower) {
-  for (const std::uint64_t rate : {9'000'000U, 8'000'000U, 3'000'000U, 1'000U}) {
+  for (const std::uint64_t rate : {9'000'000U, 8'000'000U, 6'000'000U, 3'000'000U, 1'000U}) {
     Resource quorum{.bytes_per_second = 10'000'000};
     Scene scene;
     Admission of_stage(scene.admission.loop(), {.target = 200ms, .max_bytes = kOptions.max_bytes});
@@ -207,6 +207,7 @@ TEST(Admission, WaitsForAStageThatIsALittleSlowerButNotForOneThatIsMuchSlower) {
     for (Client& client : scene.clients) client.on_admitted = [&] { stage.push(); };
     scene.world.run_for(3s);
     const double goodput = scene.goodput();
+    EXPECT_EQ(scene.admission.follows(of_stage), rate > 5'000'000) << rate;
     if (rate > 5'000'000) {
       EXPECT_NEAR(goodput, static_cast<double>(rate), 5e5);
       EXPECT_LT(stage.backlog, 50u) << rate;

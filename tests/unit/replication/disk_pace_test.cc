@@ -40,6 +40,18 @@ TEST(DiskPace, BusyFollowersDoNotHideASlowDisk) {
 
 TEST(DiskPace, ThreeAppendsAreNeededHoweverLongTheyTake) { EXPECT_EQ(found_slow({{900ms, 1ms}}), 2700ms); }
 
+TEST(DiskPace, AnAppendIsLackingFromWhenTheQuorumHasIt) {
+  DiskPace pace;
+  const io::TimePoint begun{};
+  pace.appended(Offset(1), begun);
+  EXPECT_FALSE(pace.lacks_append_for(400ms, begun + 2s));
+  pace.moved(Offset(1), Offset(0), begun + 2s);
+  EXPECT_FALSE(pace.lacks_append_for(400ms, begun + 2399ms));
+  EXPECT_TRUE(pace.lacks_append_for(400ms, begun + 2400ms));
+  pace.moved(Offset(1), Offset(1), begun + 3s);
+  EXPECT_FALSE(pace.lacks_append_for(400ms, begun + 3s));
+}
+
 TEST(DiskPace, OtherDisksAreNotSlow) {
   EXPECT_FALSE(found_slow({{9ms, 100us}})) << "fast enough";
   EXPECT_FALSE(found_slow({{40ms, 20ms}})) << "all disks are slow";
