@@ -17,6 +17,7 @@ full    libraft      the tests of Raft, with libraft's assertions
 full    lost-writes  simulated disks that forget their last writes
 full    sites        simulated sites that change roles
 full    liveness     simulated clients, which must be served while faults last
+full    overload     simulated clusters whose disks, links or processors are full
 full    seeds        simulated clusters, which must reach every probe
 full    new-seeds    simulated clusters with seeds that are new in each run
 full    chaos        real nodes under real faults
@@ -87,6 +88,7 @@ ci_step_planted() { "$ROOT/dev" sim --planted-bugs; }
 ci_step_lost_writes() { ci_simulate --all-cores 30 --time 20 --workloads lost-writes; }
 ci_step_sites() { ci_simulate --all-cores 30 --time 1 --workloads mirror-failovers; }
 ci_step_liveness() { ci_simulate --all-cores 200 --time 2 --workloads liveness; }
+ci_step_overload() { ci_simulate --all-cores 18 --nodes 3 --time 1 --workloads overload; }
 ci_step_seeds() { ci_simulate --probes 170 --time 20; }
 
 ci_step_new_seeds() {
