@@ -113,8 +113,8 @@ class Admission final : public Stage {
   void begin_queue();
   /// The stage is so much slower than the others that work does not wait for it.
   bool has_given_up(const Stage& stage) const;
-  /// Senders wait, and this stage holds them back whenever it has a queue.
-  bool follows(const Stage& stage) const { return queue_since_ && !has_given_up(stage); }
+  /// Senders wait, and so does work in this stage, which has not been given up.
+  bool follows(const Stage& stage) const { return queue_since_ && !stage.has_caught_up() && !has_given_up(stage); }
   bool has_queue() const override { return !turns_.empty(); }
   bool has_caught_up() const override { return !queue_since_; }
   /// How long background work should wait before it takes this many bytes of the same resources.

@@ -88,7 +88,7 @@ class FollowerWindows {
     return writes_.queue_since() && writes_.loop().now() - *writes_.queue_since() >= limits::kSlowAfter;
   }
   bool has_given_up_own_disk() const { return writes_.has_given_up(*own_disk_); }
-  /// The replica's queue holds writers back, so it falls no further behind.
+  /// The replica has a queue and sets the writers' pace, so it falls no further behind.
   bool writers_wait_for(NodeId follower) { return writes_.follows(of(follower)->admission()); }
   bool writers_wait_for_own_disk() const { return writes_.follows(*own_disk_); }
   /// Makes writers wait for the replicas that have a queue, also if the quorum keeps up with them.
