@@ -148,6 +148,7 @@ void Controller::tick() {
   }
   const LinkReport links = links_ != nullptr ? report_of(*links_, now) : LinkReport();
   for (const NodeId node : std::views::keys(view->nodes())) {
+    liveness_.expect(node, now);
     if (is_unreachable(node)) liveness_.forget(node);
   }
   liveness_.heard(self_, now, degradation, {}, links);

@@ -27,6 +27,12 @@ void Liveness::heard(NodeId node, io::TimePoint now, metadata::Degradation degra
   heard_[node] = {now, steady_since, degradation, std::move(unheard), std::move(links)};
 }
 
+bool Liveness::lost(NodeId node, io::TimePoint now) const {
+  if (const auto heard = heard_.find(node); heard != heard_.end()) return now - heard->second.at > suspect_after_;
+  const auto expected = expected_since_.find(node);
+  return now - (expected != expected_since_.end() ? std::max(since_, expected->second) : since_) > suspect_after_;
+}
+
 /// Some nodes do not hear a node that has just died or come back, although no link is broken.
 bool Liveness::is_steady(const Heard& heard, io::TimePoint now) const {
   return is_recent(heard, now) && now - heard.steady_since >= suspect_after_;

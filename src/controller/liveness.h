@@ -28,6 +28,8 @@ class Liveness {
     since_ = now;
     heard_.clear();
   }
+  /// The node is a member. One that has just joined gets a period for its first heartbeat.
+  void expect(NodeId node, io::TimePoint now) { expected_since_.try_emplace(node, now); }
   /// `unheard`: the nodes whose heartbeats do not reach `node`.
   void heard(NodeId node, io::TimePoint now, metadata::Degradation degradation = {}, std::vector<NodeId> unheard = {},
              LinkReport links = {});
@@ -43,11 +45,8 @@ class Liveness {
     const auto it = heard_.find(node);
     return it != heard_.end() && now - it->second.at <= suspect_after_;
   }
-  /// No heartbeat for too long, counted from reset() for a node that has sent none.
-  bool lost(NodeId node, io::TimePoint now) const {
-    const auto it = heard_.find(node);
-    return now - (it != heard_.end() ? it->second.at : since_) > suspect_after_;
-  }
+  /// No heartbeat for too long, counted from reset() or the first expect() for a node that has sent none.
+  bool lost(NodeId node, io::TimePoint now) const;
   /// What the node reported last, or that it is cut off or unstable; nothing while that is not known. Slowness counts
   /// only while a minority reports it: if most nodes are slow, the rest would be slow too once they had all the load.
   std::optional<metadata::Degradation> degradation(NodeId node, io::TimePoint now) const;
@@ -71,6 +70,7 @@ class Liveness {
 
   io::Duration suspect_after_;
   io::TimePoint since_;
+  std::unordered_map<NodeId, io::TimePoint> expected_since_;
   std::unordered_map<NodeId, Heard> heard_;
 };
 

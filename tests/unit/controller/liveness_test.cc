@@ -56,6 +56,16 @@ TEST(Liveness, DoesNotCallANodeSoundWhileItComesBackOrFallsSilent) {
   EXPECT_EQ(liveness.degradation(NodeId(1), now + 700ms), std::nullopt);
 }
 
+TEST(Liveness, WaitsAPeriodForTheFirstHeartbeatOfANodeThatJoins) {
+  Liveness liveness(1s);
+  const io::TimePoint joined{1h};
+  liveness.reset(joined - 10s);
+  for (const auto later : {0ms, 500ms, 1000ms, 1100ms}) {
+    liveness.expect(NodeId(4), joined + later);
+    EXPECT_EQ(liveness.lost(NodeId(4), joined + later), later > 1s);
+  }
+}
+
 TEST(Liveness, BlamesANodeThatKeepsFailingUnlessAllDo) {
   const Said names_3{.links = {.unstable = {NodeId(3)}}};
   EXPECT_EQ(is_degraded({{1, names_3}, {2, names_3}}), Numbers{3});
