@@ -222,8 +222,9 @@ Status Consensus::report_writes() {
     persisted_index_ = stored_.durable_index();
     queue(core_->persisted_entries(loop_.now(), persisted_index_));
   } else if (persisted_index_ == last_index()) {
-    if (auto handover = std::exchange(handover_, std::nullopt))
+    if (auto handover = std::exchange(handover_, std::nullopt)) {
       queue(core_->receive(loop_.now(), *std::move(handover)));
+    }
   }
   return {};
 }
