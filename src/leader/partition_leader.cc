@@ -107,7 +107,8 @@ Status PartitionLeader::append(std::string& batch, const AppendConditions& condi
     if (handled) return {};
   }
   if (followers_full_) WALRUS_TRY(admit_on_full_followers(batch));
-  if (rolls_at(policy_.before_append(fill(), conditions.records, batch.size()))) {
+  const io::TimePoint now = context_.loop.turn_time();
+  if (rolls_at(policy_.before_append(fill(now), conditions.records, batch.size()))) {
     start_roll();
     return fail(ErrorCode::kNotLeader);
   }
@@ -118,8 +119,8 @@ Status PartitionLeader::append(std::string& batch, const AppendConditions& condi
     const bool of_disk = appended.error().code == ErrorCode::kDiskFull || appended.error().code == ErrorCode::kIo;
     return of_disk ? leave_full_disks(appended.error(), true) : appended;
   }
-  idle_from_ = context_.loop.turn_time() + kIdleAfter;
-  if (first == leader_.base()) filled_since_ = context_.loop.turn_time();
+  idle_from_ = now + kIdleAfter;
+  if (first == leader_.base()) filled_since_ = now;
   if (conditions.producer) producers_.update_count();
   if (conditions.transaction) transactions_.note(first);
   if (rolls_at(policy_.by_records(entries() + 1))) start_roll();

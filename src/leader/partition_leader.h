@@ -100,8 +100,8 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   /// From now on the leader serves reads only.
   void report_missing_records();
   std::uint64_t entries() const { return leader_.end() - leader_.base(); }
-  SegmentFill fill() const {
-    const auto age = std::chrono::floor<std::chrono::milliseconds>(context_.loop.turn_time() - filled_since_);
+  SegmentFill fill(io::TimePoint now) const {
+    const auto age = std::chrono::floor<std::chrono::milliseconds>(now - filled_since_);
     return {.records = entries(), .bytes = segment_.bytes(), .age = age};
   }
   bool rolls_at(Fullness fullness) const {

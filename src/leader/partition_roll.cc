@@ -28,7 +28,7 @@ bool PartitionLeader::check(io::Duration regrow_delay, std::span<const NodeId> r
   if (!idle()) restarting = {};
   const bool better_placement =
       placement_.better_exists(regrow_delay, restarting) || placement_.should_seal_on_full_disks(segment_.bytes());
-  const Roll decided = policy_.at_check({.fill = fill(),
+  const Roll decided = policy_.at_check({.fill = fill(context_.loop.turn_time()),
                                          .may_roll_when_full = may_roll_when_full(),
                                          .better_placement = better_placement,
                                          .must_hand_over = placement_.must_hand_over(),

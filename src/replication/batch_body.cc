@@ -9,7 +9,7 @@ Result<storage::Batches> split_batches(const SharedBytes& body, storage::Batches
     WALRUS_ASSIGN(const auto header, storage::parse_batch_header(body.view().substr(position)));
     if (header.size > body.size() - position) return fail(ErrorCode::kCorrupt, "a batch in a message is cut off");
     SharedBytes batch = body.slice(position, header.size);
-    WALRUS_TRY(storage::check_batch(batch.view()));
+    WALRUS_TRY(storage::check_crc(header, batch.view()));
     batches.push_back(std::move(batch));
     position += header.size;
   }

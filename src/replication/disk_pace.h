@@ -16,6 +16,7 @@ class DiskPace {
   void appended(Offset end, io::TimePoint now) {
     if (!followed_) followed_ = Append{.end = end, .begun = now};
   }
+  bool follows_append() const { return followed_.has_value(); }
 
   /// The high watermark or the leader's own durable end has moved. True once each time that the disk is found slow.
   bool moved(Offset high_watermark, Offset durable, io::TimePoint now);

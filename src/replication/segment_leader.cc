@@ -94,7 +94,7 @@ void SegmentLeader::when_committed(Offset end, io::Done done) {
         }});
 }
 
-void SegmentLeader::wait(Waiting waiting) {
+void SegmentLeader::wait(Waiting&& waiting) {
   if (!links_.empty()) waiting.since = loop_.turn_time();  // a lone replica has no use for the time
   if (waiting_.empty()) progress_ = waiting.since;
   waiting_.push_back(std::move(waiting));
@@ -181,6 +181,7 @@ void SegmentLeader::watch_followers() {
 }
 
 void SegmentLeader::watch_own_disk() {
+  if (!pace_.follows_append()) return;
   const io::TimePoint now = loop_.turn_time();
   const bool is_slow = pace_.moved(high_watermark(), segment_.durable_end(), now);
   if (!pace_.lacks_append_for(OwnDisk::kLate, now)) {

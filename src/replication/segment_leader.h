@@ -136,7 +136,7 @@ class SegmentLeader {
   };
 
   void promise_own_epoch();
-  void wait(Waiting waiting);
+  void wait(Waiting&& waiting);
   void add_link(io::Loop& loop, io::Transport& transport, std::size_t replica, NodeId node);
   void on_durable();
   void on_ack(std::size_t replica, Offset durable_end);

@@ -162,11 +162,15 @@ std::optional<ProducerStamp> producer_of(const BatchHeader& header) {
                        .sequence = static_cast<std::uint32_t>(header.base_sequence)};
 }
 
+Status check_crc(const BatchHeader& header, std::string_view bytes) {
+  if (header.size != bytes.size()) return corrupt("more bytes than its length says");
+  if (crc32c(bytes.substr(kAttributes)) != header.crc) return corrupt("CRC mismatch");
+  return {};
+}
+
 Result<BatchHeader> check_batch(std::string_view bytes) {
   auto header = parse_batch_header(bytes);
-  if (!header) return header;
-  if (header->size != bytes.size()) return corrupt("more bytes than its length says");
-  if (crc32c(bytes.substr(kAttributes)) != header->crc) return corrupt("CRC mismatch");
+  if (header) WALRUS_TRY(check_crc(*header, bytes));
   return header;
 }
 

@@ -93,6 +93,8 @@ void store_batch_header(std::string& batch, BatchHeader& header);
 
 /// As parse_batch_header(), and checks that `bytes` are exactly one batch with a correct CRC.
 Result<BatchHeader> check_batch(std::string_view bytes);
+/// The rest of check_batch(), for a batch whose header is parsed already.
+Status check_crc(const BatchHeader& header, std::string_view bytes);
 
 /// Gathers records into one batch. Reusable after finish(). No allocation per record beyond the growth of one buffer.
 class BatchBuilder {

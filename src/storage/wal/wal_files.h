@@ -90,6 +90,7 @@ class WalFiles {
 
   /// Why no more space can be made; OK when it can.
   Status status() const;
+  bool is_blocked() const { return blocked_.has_value(); }
   /// Two attempts in a row to make space have failed with an I/O error, which waiting does not cure.
   bool disk_fails() const { return disk_errors_ >= 2; }
   /// Checks for space again, but not more often than kStorageRetryInterval.

@@ -98,9 +98,8 @@ Status WalWriter::admit(const WalEntry& entry) {
     return fail(ErrorCode::kOverloaded, "write-ahead log: queue is full");
   }
   if (stalled_.error() && !entry.vital) return fail(*stalled_.error());
-  if (!files_.status()) files_.retry();
-  const Status space = files_.status();
-  if (!space && !has_space_for(entry)) return space;
+  if (files_.is_blocked()) files_.retry();
+  if (files_.is_blocked() && !has_space_for(entry)) return files_.status();
   return {};
 }
 
@@ -113,7 +112,7 @@ bool WalWriter::has_space_for(const WalEntry& entry) const {
 }
 
 void WalWriter::append(WalEntry&& entry) {
-  const bool goes_first = entry.vital && !files_.status();
+  const bool goes_first = entry.vital && files_.is_blocked();
   pending_.add(std::move(entry));
   if (goes_first) (void)pending_.put_vital_first();
   post_start();
@@ -132,7 +131,7 @@ std::optional<io::TimePoint> WalWriter::writing_since() const {
 }
 
 bool WalWriter::writable() const {
-  if (stalled_.error() || !files_.status()) return true;  // so that the caller gets the error from admit()
+  if (stalled_.error() || files_.is_blocked()) return true;  // so that the caller gets the error from admit()
   // The loop's next turn begins after its own write; all records that arrive until then share the next write.
   if (loop_is_writing_ && loop_writes_ == LoopWrites::kSmall) return false;
   return hang_.hangs() || (window_.has_capacity_beyond(pending_.bytes()) && !waits_for_file_);
@@ -224,12 +223,12 @@ void WalWriter::start_writes() {
 
 /// Writes what is queued, as one group; a mark when nothing is. False when there is no space for it.
 bool WalWriter::start_write() {
-  const bool only_vital = pending_.begins_with_vital() && !files_.status();
+  const bool only_vital = pending_.begins_with_vital() && files_.is_blocked();
   const PendingEntries::Run run = pending_.next_run(only_vital);
   const auto location = files_.take(wal::group_size(run.bytes), chain_.next_group());
   if (!location) {
     const bool others_first = !pending_.empty() && !pending_.begins_with_vital();
-    if (others_first && !files_.status() && pending_.put_vital_first()) return start_write();
+    if (others_first && files_.is_blocked() && pending_.put_vital_first()) return start_write();
     if (!std::exchange(waits_for_file_, true) && window_.writes() == 0) hang_.on_progress();
     return false;
   }
