@@ -19,8 +19,8 @@ Consensus::Consensus(io::Loop& loop, io::Disk& disk, StateMachine& machine, Host
                 if (core_) process(Update());
               }),
       applied_(machine),
-      snapshots_(options_.snapshot_threshold),
-      snapshot_writer_(loop, disk, stored_, [this] { process(Update()); }) {}
+      snapshots_(loop, disk, stored_, options_.snapshot_threshold, [this] { process(Update()); }),
+      snapshot_sender_(stored_, host, [this](std::uint64_t term) { return leads() && core_->term() == term; }) {}
 
 Consensus::~Consensus() { stop(); }
 
@@ -126,8 +126,7 @@ void Consensus::receive_entries(Message message) {
     process(core_->receive(loop_.now(), std::move(part)));
   }
   if (!core_ || core_->term() != term) return;
-  if (leader_commit_.term != term) leader_commit_ = {.term = term, .index = 0};
-  leader_commit_.index = std::max(leader_commit_.index, commit);
+  readiness_.on_commit(term, commit);
   update_ready();
 }
 
@@ -175,7 +174,7 @@ void Consensus::process(Result<Update> update) {
     announce_commit();
     update_ready();
     arm_timer();
-    watch_disk();
+    disk_lag_.watch(persisted_index_, core_->commit_index(), stored_.writes().latency());
   }
   host_.state_changed();
 }
@@ -230,17 +229,13 @@ Status Consensus::report_writes() {
 }
 
 Status Consensus::install(const Message& from) {
-  const Snapshot snapshot{.index = from.index,
-                          .term = from.index_term,
-                          .members_index = from.members_index,
-                          .members = from.members,
-                          .data = std::string(from.data.view())};
+  const Snapshot snapshot = snapshot_in(from);
   code_probe<"a Raft snapshot replaces the state of a node">();
   log::info("raft: a snapshot up to entry {} replaces the state here, which is at entry {}", snapshot.index,
             applied_.index());
-  snapshot_writer_.cancel();
+  snapshots_.cancel();
   WALRUS_TRY(stored_.save_snapshot(snapshot));
-  snapshots_.snapshot_saved();
+  snapshots_.schedule().snapshot_saved();
   WALRUS_TRY(applied_.restore(snapshot));
   reported_index_ = snapshot.index;
   persisted_index_ = snapshot.index;
@@ -268,7 +263,7 @@ Status Consensus::apply_committed() {
     const Entry* entry = stored_.log().find(index);
     WALRUS_ASSERT(entry != nullptr, "a committed entry is in the log");
     WALRUS_TRY(applied_.apply(index, *entry));
-    snapshots_.entry_applied(entry->payload.size());
+    snapshots_.schedule().entry_applied(entry->payload.size());
   }
   return {};
 }
@@ -283,22 +278,9 @@ void Consensus::commit_own_term() {
 }
 
 Status Consensus::save_snapshot_if_due() {
-  if (!applied_.can_snapshot() || reported_index_ < applied_.index()) return {};
-  if (reported_members_ > applied_.index() || stored_.has_queued_snapshot()) return {};
-  const Snapshot* const pending = snapshot_writer_.pending();
-  if (pending != nullptr && pending->members_index != applied_.members_index()) snapshot_writer_.cancel();
-  if (snapshot_writer_.pending() == nullptr &&
-      snapshots_.is_due(applied_.index(), stored_.snapshot().index, stored_.snapshot_bytes())) {
-    snapshot_writer_.start(applied_.begin_snapshot(stored_.term_of(applied_.index())));
-  }
-  if (!snapshot_writer_.ended()) return {};
-  if (auto status = snapshot_writer_.commit(); !status) {
-    if (!is_retriable(status.error())) return status;
-    log::warn("raft: no snapshot can be written now: {}", status.error().message());
-    snapshots_.postpone(applied_.index());
-    return {};
-  }
-  snapshots_.snapshot_saved();
+  if (reported_index_ < applied_.index() || reported_members_ > applied_.index()) return {};
+  WALRUS_ASSIGN(const bool saved, snapshots_.save_if_due(applied_));
+  if (!saved) return {};
   const std::uint64_t trailing = stored_.trailing_entries(options_.snapshot_trailing);
   if (queue(core_->snapshot_taken(loop_.now(), stored_.snapshot(), trailing))) {
     stored_.queue_removal_of_covered_entries(trailing);
@@ -312,24 +294,13 @@ void Consensus::announce_commit() {
 }
 
 void Consensus::update_ready() {
-  if (ready_ || !core_) return;
-  // A delayed message has an old commit index. Any entry of the log may have been applied before the restart.
-  if (applied_.index() < std::min(last_index_at_start_, last_index())) return;
-  if (!leads() && leader_commit_.term != core_->term()) return;
-  const std::uint64_t commit = leads() ? core_->commit_index() : leader_commit_.index;
-  // A leader knows what is committed from the first entry of its own term on.
-  ready_ = commit > 0 && applied_.index() >= commit && stored_.term_of(commit) == core_->term();
-  if (ready_) restart_wait_.end();
+  if (core_ && readiness_.update(*core_, stored_, applied_.index())) restart_wait_.end();
 }
 
 void Consensus::send(Message message) {
   const auto to = node_of(message.to);
   if (!to) return;
-  if (message.type == Message::Type::kInstallSnapshot) {
-    io::RunningFlow& read = snapshot_reads_[*to];
-    if (!read.in_flight() && !host_.sending_snapshot(*to)) read.start(send_snapshot(*to, std::move(message)));
-    return;
-  }
+  if (message.type == Message::Type::kInstallSnapshot) return snapshot_sender_.send(*to, std::move(message));
   for (std::size_t i = 0; i < message.entries.size(); ++i) {
     const Entry* entry = stored_.log().find(message.index + 1 + i);
     WALRUS_ASSERT(entry != nullptr, "libraft sends what the log holds");
@@ -342,19 +313,6 @@ void Consensus::send(Message message) {
       host_.send(*to, std::move(part));
     }
   }
-}
-
-io::Flow<> Consensus::send_snapshot(NodeId to, Message message) {
-  auto snapshot = co_await stored_.read_snapshot();
-  if (!snapshot) co_return log::error("raft: no snapshot for node {}: {}", to, snapshot.error().message());
-  if (!leads() || core_->term() != message.term) co_return;
-  message.index = snapshot->head.index;
-  message.index_term = snapshot->head.term;
-  message.members_index = snapshot->head.members_index;
-  message.members = std::move(snapshot->head.members);
-  message.data = std::move(snapshot->data);
-  message.data_size = message.data.size();
-  host_.send(to, std::move(message));
 }
 
 State Consensus::state() const { return core_ ? core_->state() : State::kFollower; }

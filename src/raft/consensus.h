@@ -20,7 +20,6 @@
 #pragma once
 
 #include <deque>
-#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -28,49 +27,25 @@
 #include <string_view>
 #include <vector>
 
-#include "base/limits.h"
 #include "base/result.h"
 #include "io/file.h"
 #include "io/loop.h"
 #include "raft/commit_announcer.h"
+#include "raft/consensus_options.h"
 #include "raft/contacts.h"
+#include "raft/disk_lag_watch.h"
 #include "raft/disk_state.h"
 #include "raft/disk_waits.h"
+#include "raft/host.h"
 #include "raft/libraft.h"
+#include "raft/own_snapshots.h"
+#include "raft/readiness.h"
 #include "raft/restart_wait.h"
-#include "raft/snapshot_schedule.h"
-#include "raft/snapshot_writer.h"
+#include "raft/snapshot_sender.h"
 #include "raft/state_machine.h"
 #include "raft/status.h"
 
 namespace walrus::raft {
-
-/// The node of a member: its network, and the receiver of its events.
-class Host {
- public:
-  virtual ~Host() = default;
-  /// Sends a one-way message, which may get lost.
-  virtual void send(NodeId to, Message message) = 0;
-  /// Whether a snapshot is in flight to `to`. Meanwhile no other snapshot is read from disk for that node.
-  virtual bool sending_snapshot(NodeId to) = 0;
-  /// A piece of work is done; state, leader, members or the applied index may have changed. submit() and the like may
-  /// be called from here.
-  virtual void state_changed() = 0;
-  /// The member has stopped permanently.
-  virtual void failed(const Error& error) = 0;
-};
-
-struct ConsensusOptions {
-  RaftId id;  ///< the member's id until it loses its files
-  NodeId node_id;
-  std::string directory;
-  Timing timing;
-  std::uint64_t snapshot_threshold = limits::kSnapshotThresholdEntries;
-  std::uint64_t snapshot_trailing = limits::kSnapshotTrailingEntries;
-  std::size_t log_file_bytes = limits::kRaftLogFileBytes;
-  RecoveryOptions recovery = {};
-  io::Duration restart_wait{0};  ///< restart_wait.h
-};
 
 class Consensus {
  public:
@@ -121,9 +96,7 @@ class Consensus {
   /// Blocks until the files are as the memory, or a write has failed.
   void finish_writes() { (void)stored_.finish_writes(); }
 
-  /// True once a leader has announced its commit index and all entries up to it are applied here, including all that
-  /// were applied before a restart.
-  bool ready() const { return ready_; }
+  bool ready() const { return readiness_.ready(); }
   RaftId id() const { return stored_.id(); }
   State state() const;
   bool leads() const { return state() == State::kLeader; }
@@ -167,16 +140,13 @@ class Consensus {
   void step_down_to_resend(RaftId member);
   Result<Update> handle_vote_request(Message request);
   void send(Message message);
-  io::Flow<> send_snapshot(NodeId to, Message message);
 
   // In consensus_timers.cc.
   void arm_timer();
   void on_timeout();
-  void watch_disk();
+  void pause_for_disk();
   void resume_when_written();
   void forget_core();
-  /// The disk is healthy, but is temporarily full, or no more files can be opened.
-  static bool is_retriable(const Error& error);
   void suspend_or_fail(const Error& error);
   void restart_after(io::Duration pause);
 
@@ -186,9 +156,8 @@ class Consensus {
 
   DiskState stored_;
   AppliedState applied_;
-  SnapshotSchedule snapshots_;
-  SnapshotWriter snapshot_writer_;
-  std::map<NodeId, io::RunningFlow> snapshot_reads_;  // by the node that needs it
+  OwnSnapshots snapshots_;
+  SnapshotSender snapshot_sender_;
   Contacts contacts_;
   RestartWait restart_wait_;
   CommitAnnouncer announcer_;
@@ -204,18 +173,11 @@ class Consensus {
   std::uint64_t reported_members_ = 0;  // the last membership entry among those
   std::uint64_t persisted_index_ = 0;   // last entry that core_ knows to be durable
 
-  struct LeaderCommit {
-    std::uint64_t term = 0;
-    std::uint64_t index = 0;
-  };
-  LeaderCommit leader_commit_;  // the commit index that the leader of `term` has announced
-  std::uint64_t last_index_at_start_ = 0;
-  bool ready_ = false;
+  Readiness readiness_;
   std::string suspended_;  // the reason for the last suspension
   bool stalled_ = false;   // the suspension lasts until the queued writes have ended
   io::Timer timer_;
-  std::uint64_t awaited_index_ = 0;  // committed by others, but not durable here when stall_timer_ was set
-  io::Timer stall_timer_;
+  DiskLagWatch disk_lag_{loop_, [this] { pause_for_disk(); }};
 };
 
 }  // namespace walrus::raft

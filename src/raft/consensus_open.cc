@@ -56,7 +56,7 @@ void Consensus::start() {
   auto update = core_->start(loop_.now(), *stored_.vote(), snapshot.index > 0 ? &snapshot : nullptr,
                              stored_.log().first_index(), stored_.log().entries());
   members_ = core_->members();
-  last_index_at_start_ = last_index();
+  readiness_.start(last_index());
   process(std::move(update));
 }
 
@@ -68,7 +68,7 @@ Status Consensus::rejoin(RaftId new_id) {
 
 Status Consensus::rewrite_files() {
   if (!core_) return {};
-  snapshots_.request();
+  snapshots_.schedule().request();
   return stored_.rewrite();
 }
 

@@ -10,11 +10,6 @@ namespace walrus::raft {
 namespace {
 
 constexpr std::chrono::seconds kSuspension{1};
-/// How much later than on a majority an entry may become durable here. On a busy disk, an entry may wait for
-/// several other writes.
-constexpr io::Duration kDiskLag = std::chrono::milliseconds(1500);
-constexpr io::Duration kLagOfBusyDisk = std::chrono::seconds(6);
-constexpr int kWritesOfLag = 8;
 
 }  // namespace
 
@@ -34,20 +29,14 @@ void Consensus::on_timeout() {
   }
 }
 
-/// The state of such a member falls behind. So it must neither lead nor seem to be in touch with a leader.
-void Consensus::watch_disk() {
-  if (persisted_index_ >= awaited_index_) stall_timer_.cancel();
-  if (stall_timer_.armed() || persisted_index_ >= core_->commit_index()) return;
-  awaited_index_ = core_->commit_index();
-  const io::Duration max_lag = std::clamp(kWritesOfLag * stored_.writes().latency(), kDiskLag, kLagOfBusyDisk);
-  stall_timer_ = loop_.after(max_lag, [this] {
-    forget_core();
-    stalled_ = true;
-    suspended_ = "its disk stores the metadata much later than those of the other nodes";
-    log::warn("raft: this node pauses: {}", suspended_);
-    resume_when_written();
-    host_.state_changed();
-  });
+/// The state of a member whose disk lags falls behind. So it must neither lead nor seem to be in touch with a leader.
+void Consensus::pause_for_disk() {
+  forget_core();
+  stalled_ = true;
+  suspended_ = "its disk stores the metadata much later than those of the other nodes";
+  log::warn("raft: this node pauses: {}", suspended_);
+  resume_when_written();
+  host_.state_changed();
 }
 
 void Consensus::resume_when_written() {
@@ -66,13 +55,9 @@ void Consensus::forget_core() {
   updates_.clear();
   waits_ = {};
   handover_.reset();
-  snapshot_writer_.cancel();
+  snapshots_.cancel();
   timer_.cancel();
-  stall_timer_.cancel();
-}
-
-bool Consensus::is_retriable(const Error& error) {
-  return error.code == ErrorCode::kDiskFull || error.code == ErrorCode::kOverloaded;
+  disk_lag_.cancel();
 }
 
 void Consensus::suspend_or_fail(const Error& error) {

@@ -35,6 +35,11 @@
 
 namespace walrus::raft {
 
+/// The disk is healthy, but is temporarily full, or no more files can be opened.
+inline bool is_retriable(const Error& error) {
+  return error.code == ErrorCode::kDiskFull || error.code == ErrorCode::kOverloaded;
+}
+
 struct RecoveryOptions {
   std::string witness = {};     ///< a path outside the member's directory; empty: it has none
   std::string quarantine = {};  ///< a directory
