@@ -14,7 +14,6 @@
 #include "storage/record_batch.h"
 
 namespace walrus::leader {
-
 namespace {
 
 constexpr auto kIdleAfter = std::chrono::seconds(1);

@@ -186,10 +186,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
   }
 
   bool awaits_segment_writes() const override { return flusher_.is_awaited(); }
-  bool is_saturated() const override {
-    const auto& scheduler = context_->options.wal_scheduler;
-    return scheduler && scheduler->is_saturated(context_->loop.now());
-  }
+  bool is_saturated() const override { return context_->options.wal_scheduler->is_saturated(context_->loop.now()); }
   io::TimePoint written_at() const override { return wal_.written_at(); }
   std::optional<io::TimePoint> writing_since() const override { return wal_.writing_since(); }
 

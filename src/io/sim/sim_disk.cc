@@ -252,7 +252,8 @@ std::unique_ptr<DiskWorker> SimDisk::make_worker(Loop& loop) {
         in_worker_ = false;
       });
     };
-    spares_workers_ ? post() : complete_later(std::move(post));
+    if (spares_workers_) return post();
+    complete_later(std::move(post));
   });
 }
 
