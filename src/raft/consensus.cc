@@ -20,7 +20,7 @@ Consensus::Consensus(io::Loop& loop, io::Disk& disk, StateMachine& machine, Host
               }),
       applied_(machine),
       snapshots_(loop, disk, stored_, options_.snapshot_threshold, [this] { process(Update()); }),
-      snapshot_sender_(stored_, host, [this](std::uint64_t term) { return leads() && core_->term() == term; }) {}
+      snapshot_source_(stored_, host, [this](std::uint64_t term) { return leads() && core_->term() == term; }) {}
 
 Consensus::~Consensus() { stop(); }
 
@@ -300,7 +300,7 @@ void Consensus::update_ready() {
 void Consensus::send(Message message) {
   const auto to = node_of(message.to);
   if (!to) return;
-  if (message.type == Message::Type::kInstallSnapshot) return snapshot_sender_.send(*to, std::move(message));
+  if (message.type == Message::Type::kInstallSnapshot) return snapshot_source_.send(*to, std::move(message));
   for (std::size_t i = 0; i < message.entries.size(); ++i) {
     const Entry* entry = stored_.log().find(message.index + 1 + i);
     WALRUS_ASSERT(entry != nullptr, "libraft sends what the log holds");

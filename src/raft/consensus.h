@@ -41,7 +41,7 @@
 #include "raft/own_snapshots.h"
 #include "raft/readiness.h"
 #include "raft/restart_wait.h"
-#include "raft/snapshot_sender.h"
+#include "raft/snapshot_source.h"
 #include "raft/state_machine.h"
 #include "raft/status.h"
 
@@ -157,7 +157,7 @@ class Consensus {
   DiskState stored_;
   AppliedState applied_;
   OwnSnapshots snapshots_;
-  SnapshotSender snapshot_sender_;
+  SnapshotSource snapshot_source_;
   Contacts contacts_;
   RestartWait restart_wait_;
   CommitAnnouncer announcer_;

@@ -18,10 +18,10 @@ namespace walrus::raft {
 /// What an InstallSnapshot carries.
 Snapshot snapshot_in(const Message& message);
 
-class SnapshotSender {
+class SnapshotSource {
  public:
   /// `leads_in`: whether this member is still the leader of that term.
-  SnapshotSender(DiskState& stored, Host& host, std::function<bool(std::uint64_t term)> leads_in)
+  SnapshotSource(DiskState& stored, Host& host, std::function<bool(std::uint64_t term)> leads_in)
       : stored_(stored), host_(host), leads_in_(std::move(leads_in)) {}
 
   /// Fills the InstallSnapshot and sends it, unless one is in flight to that node.

@@ -1,4 +1,4 @@
-#include "raft/snapshot_sender.h"
+#include "raft/snapshot_source.h"
 
 #include <string>
 
@@ -14,12 +14,12 @@ Snapshot snapshot_in(const Message& message) {
           .data = std::string(message.data.view())};
 }
 
-void SnapshotSender::send(NodeId to, Message message) {
+void SnapshotSource::send(NodeId to, Message message) {
   io::RunningFlow& read = reads_[to];
   if (!read.in_flight() && !host_.sending_snapshot(to)) read.start(read_and_send(to, std::move(message)));
 }
 
-io::Flow<> SnapshotSender::read_and_send(NodeId to, Message message) {
+io::Flow<> SnapshotSource::read_and_send(NodeId to, Message message) {
   auto snapshot = co_await stored_.read_snapshot();
   if (!snapshot) co_return log::error("raft: no snapshot for node {}: {}", to, snapshot.error().message());
   if (!leads_in_(message.term)) co_return;
