@@ -203,11 +203,9 @@ Status Consensus::execute(Update update) {
 }
 
 void Consensus::append(std::uint64_t first, std::span<const Entry> entries) {
-  const bool truncates = first <= stored_.log().last_index();
-  stored_.queue_append(first, entries);
-  persisted_index_ = std::min(persisted_index_, first - 1);
   const std::size_t voters = count_voters(members_);
-  if (truncates || std::ranges::count(entries, EntryType::kChange, &Entry::type) > 0) members_ = core_->members();
+  if (stored_.queue_append(first, entries)) members_ = core_->members();
+  persisted_index_ = std::min(persisted_index_, first - 1);
   // A leader's disk works at the same time as those of its followers, with two exceptions (docs/internals/adr/0033).
   if (leads() && (voters == 1 || count_voters(members_) < voters)) waits_.hold_messages_until(stored_.writes().added());
 }

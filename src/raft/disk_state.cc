@@ -41,7 +41,7 @@ Status DiskState::append(std::uint64_t first, std::span<const Entry> entries) {
   return writes_.finish();
 }
 
-void DiskState::queue_append(std::uint64_t first, std::span<const Entry> entries) {
+bool DiskState::queue_append(std::uint64_t first, std::span<const Entry> entries) {
   const bool changes_members =
       first <= log_->last_index() || std::ranges::count(entries, EntryType::kChange, &Entry::type) > 0;
   durable_index_ = std::min(durable_index(), first - 1);
@@ -51,7 +51,7 @@ void DiskState::queue_append(std::uint64_t first, std::span<const Entry> entries
 
   std::size_t bytes = 0;
   for (const Entry& entry : entries) bytes += entry.payload.size();
-  if (!changes_members && add_to_last_append(first, entries, bytes)) return;
+  if (!changes_members && add_to_last_append(first, entries, bytes)) return false;
   const auto append = std::make_shared<Append>(Append{first, {entries.begin(), entries.end()}, bytes});
   writes_.add(
       [this, append, changes_members, has_other_voters = has_other_voters_]() -> Status {
@@ -65,6 +65,7 @@ void DiskState::queue_append(std::uint64_t first, std::span<const Entry> entries
         flush_witness_soon();
       });
   appends_.push_back({append, writes_.added(), log_->last_index()});
+  return changes_members;
 }
 
 bool DiskState::add_to_last_append(std::uint64_t first, std::span<const Entry> entries, std::size_t bytes) {

@@ -87,8 +87,8 @@ class DiskState {
   const Log& log() const { return *log_; }
   /// As Log::append().
   Status append(std::uint64_t first, std::span<const Entry> entries);
-  /// As append(). Entries that wait together share one sync.
-  void queue_append(std::uint64_t first, std::span<const Entry> entries);
+  /// As append(). Entries that wait together share one sync. Returns whether the members may have changed.
+  bool queue_append(std::uint64_t first, std::span<const Entry> entries);
   /// Up to this index, the files have the entries of the memory.
   std::uint64_t durable_index() const { return appends_.empty() ? log_->last_index() : durable_index_; }
   /// The commands in the log, committed or not.
