@@ -38,8 +38,8 @@ constexpr io::Duration kNever = std::chrono::hours(24);
 }  // namespace
 
 /// Counts what other shards post. Its clock stands still, so that a count is the same on a slow machine: otherwise
-/// it would include the periodic work that happens to fall into a counted turn. The real clock is still read, and
-/// timers are still set, since a request pays for that.
+/// it would include the periodic work that happens to fall into a counted turn, and the admission window would follow
+/// the machine's speed. The real clock is still read, and timers are still set, since a request pays for that.
 class LoneNode::ShardLoop final : public io::Loop {
  public:
   explicit ShardLoop(LoneNode& node) : node_(node) {}
@@ -129,7 +129,7 @@ struct LoneNode::FrontEnds {
   net::SessionGroup sessions{
       shard.loop.real.context(),
       net::SessionOptions{
-          .sweep_interval = std::chrono::hours(1), .loop = &shard.loop.real, .admission = &shard.broker->admission()},
+          .sweep_interval = std::chrono::hours(1), .loop = &shard.loop, .admission = &shard.broker->admission()},
       connections};
   tcp::acceptor acceptor{shard.loop.real.context(), tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0)};
 };
