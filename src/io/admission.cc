@@ -29,9 +29,12 @@ constexpr Duration kWindowWatchInterval = std::chrono::seconds(1);
 constexpr Duration kRatesFadeAfter = std::chrono::seconds(10);
 constexpr std::size_t kMaxGoneNames = 1'000;
 
-/// A stage is no longer waited for, until it has caught up, if it keeps the others idle for over half of the time.
-/// One that stands still is given up after a second.
-constexpr unsigned kMaxBlame = 100;
+/// A stage gets a trial if it keeps the others idle for over half of the time, or for a second without a break.
+/// Work does not wait for it then. It is given up, until it has caught up, unless it does half as much as the fastest
+/// stage meanwhile. Idle time alone would blame a follower that gets more of the records than the others on a full
+/// link.
+constexpr unsigned kBlameAtTrial = 100;
+constexpr unsigned kMaxBlame = kBlameAtTrial + 30;
 
 /// A window that is still growing has a shorter queue.
 constexpr Duration kQueueLasts = std::chrono::seconds(1);
@@ -46,7 +49,8 @@ std::uint64_t Admission::Sender::remove(std::uint64_t bytes) {
   bytes -= aside;
   in_flight_ -= bytes;
   admission_->in_flight_ -= bytes;
-  const std::uint64_t repaid = std::min(bytes, overdraft_);
+  // The overdraft is the newest work. If the oldest repaid it, a sender could stay beyond the window for ever.
+  const std::uint64_t repaid = overdraft_ - std::min(overdraft_, in_flight_);
   overdraft_ -= repaid;
   admission_->overdraft_ -= repaid;
   if (!admission_->turns_.empty()) admission_->give_turns_soon();
@@ -58,6 +62,7 @@ void Admission::Sender::finish(std::uint64_t bytes, Duration latency) {
   Admission& admission = *admission_;
   has_progress_ = true;
   const std::uint64_t done = remove(bytes);
+  admission.done_bytes_ += bytes;
   if (done == 0) return;
   admission.latency_ = latency;
   admission.window_.on_done(done, admission.in_flight_ + done, admission.latency_);
@@ -95,9 +100,10 @@ Admission::~Admission() {
 
 bool Admission::admit_in_turn(Sender& sender, std::uint64_t bytes) {
   if (sender.turn_ || sender.set_aside_ >= kMaxSetAsideBytes) return false;
-  if (in_turn_ == &sender && left_of_turn_ > 0) {
+  // The work may have grown since the sender asked for its turn.
+  if (in_turn_ == &sender && left_of_turn_ > 0 && (has_room() || overdraft_ + bytes <= kOverdraftBytes)) {
     left_of_turn_ -= has_room() ? std::min(bytes, left_of_turn_) : left_of_turn_;
-    if (!has_room() && overdraft_ + bytes <= kOverdraftBytes) {
+    if (!has_room()) {
       sender.overdraft_ += bytes;
       overdraft_ += bytes;
     }
@@ -191,14 +197,32 @@ void Admission::set_delayed_work_aside() {
 void Admission::follow_stages() {
   const bool is_idle = waits_for_stage_ && in_flight_ == overdraft_ && !turns_.empty();
   waits_for_stage_ = false;
-  for (auto& [stage, blame] : stages_) {
-    if (stage->has_caught_up()) blame = 0;
-    if (blame >= kMaxBlame) continue;
-    const bool has_queue = stage->has_queue();
+  for (Followed& followed : stages_) {
+    unsigned& blame = followed.blame;
+    if (followed.stage->has_caught_up()) blame = 0;
+    if (blame >= kBlameAtTrial) {
+      if (blame < kMaxBlame && ++blame == kMaxBlame && has_kept_pace(followed)) blame = 0;
+      continue;
+    }
+    const bool has_queue = followed.stage->has_queue();
     blame = is_idle && has_queue ? blame + 1 : blame - std::min(blame, 1U);
+    if (blame == kBlameAtTrial) begin_trial();
     waits_for_stage_ = waits_for_stage_ || has_queue;
   }
   if (has_turn_to_give()) give_turns_soon();
+}
+
+void Admission::begin_trial() {
+  for (Followed& followed : stages_) followed.done_before_trial = followed.stage->done_bytes();
+}
+
+bool Admission::has_kept_pace(const Followed& followed) const {
+  const auto done = [](const Followed& one) { return one.stage->done_bytes() - one.done_before_trial; };
+  std::uint64_t most_of_others = 0;
+  for (const Followed& other : stages_) {
+    if (&other != &followed) most_of_others = std::max(most_of_others, done(other));
+  }
+  return most_of_others > 0 && 2 * done(followed) >= most_of_others;
 }
 
 bool Admission::has_given_up(const Stage& stage) const {

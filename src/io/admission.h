@@ -36,6 +36,8 @@ class Stage {
   virtual bool has_queue() const = 0;
   /// The stage has had no queue for a while.
   virtual bool has_caught_up() const = 0;
+  /// All that the stage has done so far, if it counts that.
+  virtual std::uint64_t done_bytes() const { return 0; }
 };
 
 class Admission final : public Stage {
@@ -117,6 +119,7 @@ class Admission final : public Stage {
   bool follows(const Stage& stage) const { return queue_since_ && !stage.has_caught_up() && !has_given_up(stage); }
   bool has_queue() const override { return !turns_.empty(); }
   bool has_caught_up() const override { return !queue_since_; }
+  std::uint64_t done_bytes() const override { return done_bytes_; }
   /// How long background work should wait before it takes this many bytes of the same resources.
   Duration background_pause(std::uint64_t bytes) const;
 
@@ -134,7 +137,8 @@ class Admission final : public Stage {
  private:
   struct Followed {
     const Stage* stage;
-    unsigned blame = 0;  // grows while it keeps the other stages idle
+    unsigned blame = 0;  // grows while it keeps the other stages idle, and then during its trial
+    std::uint64_t done_before_trial = 0;
   };
 
   bool has_room() const { return in_flight_ < window_.bytes() && !waits_for_stage_; }
@@ -148,6 +152,8 @@ class Admission final : public Stage {
   void watch_queue();
   void set_delayed_work_aside();
   void follow_stages();
+  void begin_trial();
+  bool has_kept_pace(const Followed& followed) const;
   void fade_rates();
   void watch_window();
 
@@ -155,6 +161,7 @@ class Admission final : public Stage {
   DelayWindow window_;
   std::uint64_t in_flight_ = 0;
   std::uint64_t overdraft_ = 0;
+  std::uint64_t done_bytes_ = 0;
   Duration latency_{0};  // of the work that was done last
   std::vector<Followed> stages_;
   bool waits_for_stage_ = false;

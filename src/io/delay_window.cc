@@ -26,6 +26,8 @@ void DelayWindow::learn(std::uint64_t done, std::uint64_t in_flight, Duration la
     return static_cast<std::uint64_t>(static_cast<double>(done) * share);
   };
   if (ratio < 1) {
+    // The part of the window that is not in use would let the queue grow on, until the shrinking reaches it.
+    bytes_ = std::min(bytes_, std::max(in_flight, kFirstBytes));
     bytes_ -= std::min(share_of_done(kShrinkGain * (1 - ratio)), bytes_ - kMinBytes);
   } else if (is_used) {
     bytes_ = std::min(bytes_ + share_of_done(std::min(ratio - 1, 1.0)), options_.max_bytes);

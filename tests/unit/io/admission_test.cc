@@ -217,6 +217,58 @@ TEST(Admission, WaitsForAStageThatIsALittleSlowerButNotForOneThatIsMuchSlower) {
   }
 }
 
+TEST(Admission, GivesUpAStageWithABacklogOnlyIfAnotherIsTwiceAsFast) {
+  for (const std::uint64_t rate : {6'000'000U, 4'000'000U}) {
+    Resource quorum{.bytes_per_second = 10'000'000};
+    Scene scene;
+    Admission of_slow(scene.admission.loop(), kOptions);
+    Admission of_fast(scene.admission.loop(), kOptions);
+    scene.admission.add_stage(of_slow);
+    scene.admission.add_stage(of_fast);
+    LaterStage slow(of_slow, {.bytes_per_second = rate});
+    LaterStage fast(of_fast, quorum);
+    slow.backlog = 300;  // keeps the others idle for seconds
+    scene.add(20, quorum, LaterStage::kBytes);
+    for (Client& client : scene.clients) {
+      client.on_admitted = [&] {
+        slow.push();
+        fast.push();
+      };
+    }
+    scene.world.run_for(10s);
+    EXPECT_EQ(scene.admission.has_given_up(of_slow), rate < 5'000'000) << rate;
+    EXPECT_EQ(slow.backlog < 50, rate > 5'000'000) << rate;
+  }
+}
+
+/// Has ever more to send, and asks for all of it.
+class Backlog final : public Admission::Sender {
+ public:
+  using Sender::Sender;
+  std::uint64_t bytes = 0;
+  void on_turn() override {
+    if (bytes > 0 && admit(bytes)) bytes = 0;
+  }
+};
+
+TEST(Admission, WorkThatGrowsWhileItWaitsDoesNotPassAsSmallWork) {
+  Scene scene;
+  Backlog sender(scene.admission);
+  ASSERT_TRUE(sender.admit(DelayWindow::kFirstBytes));
+  ASSERT_FALSE(sender.admit(1'000));
+  sender.bytes = 100'000;
+  scene.world.run_for(100ms);
+  EXPECT_TRUE(sender.is_waiting());
+  EXPECT_EQ(scene.admission.in_flight(), DelayWindow::kFirstBytes);
+}
+
+TEST(DelayWindow, LosesItsUnusedPartWhenWorkIsLate) {
+  DelayWindow window(kOptions);
+  while (window.bytes() < 16 * limits::kMiB) window.on_done(window.bytes(), window.bytes(), 1ms);
+  window.on_done(1'000, limits::kMiB, 200ms);
+  EXPECT_LT(window.bytes(), limits::kMiB);
+}
+
 TEST(Admission, MayEndBeforeItsSenders) {
   SimWorld world(1);
   Resource resource{.bytes_per_second = 1'000'000};
