@@ -58,6 +58,7 @@ void FollowerLink::open() {
 void FollowerLink::stop() {
   mode_ = Mode::kStopped;
   sender_.leave();
+  unsent_.clear();
   timer_.cancel();
 }
 
@@ -74,7 +75,8 @@ bool FollowerLink::makes_progress() const {
 void FollowerLink::appended(Offset first, const SharedBytes& batch) {
   window_->on_appended(batch.size());
   if (first == next_ && may_send() && sender_.admit(batch.size())) return send({&batch, 1});
-  if (first == next_ || unsent_bytes_ > 0) unsent_bytes_ += batch.size();
+  const bool keeps_its_place = mode_ == Mode::kStreaming || mode_ == Mode::kNotOpened;
+  if (keeps_its_place && (first == next_ || !unsent_.empty())) unsent_.add(batch, first, segment_.end());
   pump();
 }
 
@@ -84,26 +86,33 @@ void FollowerLink::pump() {
     // pass as small work, although the read returns a batch of any size.
     const std::size_t max_bytes =
         std::clamp<std::size_t>(window_->admission().window().bytes() / 2, io::DelayWindow::kMinBytes, kMessageBytes);
-    const std::size_t expected = unsent_bytes_ > 0 ? std::min(unsent_bytes_, max_bytes) : max_bytes;
-    if (!sender_.admit(expected)) return;
-    reading_ = true;
-    segment_.read(next_, segment_.end(), max_bytes,
-                  [self = shared_from_this(), expected](Result<storage::Batches> batches) {
-                    self->reading_ = false;
-                    self->sender_.cancel(expected);
-                    if (self->mode_ != Mode::kStreaming) return;
-                    if (!batches || batches->empty()) {
-                      log::error("replication to node {}: {}", self->options_.follower,
-                                 batches ? "no batches at the end of what was sent" : batches.error().message());
-                      return self->restart_stream();
-                    }
-                    const std::size_t bytes = total_size(*batches);
-                    self->sender_.add(bytes);
-                    self->unsent_bytes_ -= std::min(self->unsent_bytes_, bytes);
-                    self->send(*batches);
-                    self->pump();
-                  });
+    const std::size_t bytes = unsent_.empty() ? max_bytes : unsent_.front_bytes(max_bytes);
+    if (!sender_.admit(bytes)) return;
+    if (unsent_.empty()) {
+      read_and_send(max_bytes);
+    } else {
+      send(unsent_.take(bytes));
+    }
   }
+}
+
+/// REQUIRES: `max_bytes` are admitted.
+void FollowerLink::read_and_send(std::size_t max_bytes) {
+  reading_ = true;
+  segment_.read(next_, segment_.end(), max_bytes,
+                [self = shared_from_this(), max_bytes](Result<storage::Batches> batches) {
+                  self->reading_ = false;
+                  self->sender_.cancel(max_bytes);
+                  if (self->mode_ != Mode::kStreaming) return;
+                  if (!batches || batches->empty()) {
+                    log::error("replication to node {}: {}", self->options_.follower,
+                               batches ? "no batches at the end of what was sent" : batches.error().message());
+                    return self->restart_stream();
+                  }
+                  self->sender_.add(total_size(*batches));
+                  self->send(*batches);
+                  self->pump();
+                });
 }
 
 void FollowerLink::ask(std::move_only_function<void()> on_accepted) {
@@ -171,7 +180,7 @@ void FollowerLink::on_response(Sent sent, const Result<ReplicateResponse>& respo
     return pump();
   }
   sender_.cancel(sent.bytes);
-  unsent_bytes_ = 0;
+  unsent_.clear();
   if (response && in_flight_ == 0) return continue_from(response->end, response->hash);
   const bool damaged = !response && response.error().code == ErrorCode::kCorrupt;
   replica_failed_ = damaged || (!response && response.error().code == ErrorCode::kPoisoned);

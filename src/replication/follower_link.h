@@ -20,6 +20,7 @@
 #include "io/transport.h"
 #include "replication/bundles.h"
 #include "replication/follower_windows.h"
+#include "replication/unsent_batches.h"
 #include "storage/segment.h"
 
 namespace walrus::replication {
@@ -86,6 +87,7 @@ class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
 
   bool may_send() const;
   void pump();
+  void read_and_send(std::size_t max_bytes);
   /// Sends batches that begin at next_. Without batches the message asks for the follower's end.
   void send(std::span<const SharedBytes> batches);
   void on_response(Sent sent, const Result<ReplicateResponse>& response);
@@ -112,8 +114,8 @@ class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
   Offset next_;                  // first record not sent
   std::uint64_t next_hash_ = 0;  // hash of the content before next_
   Offset durable_end_;
-  std::size_t in_flight_ = 0;     // messages
-  std::size_t unsent_bytes_ = 0;  // appended since the link was last up to date; 0 if that is not known
+  std::size_t in_flight_ = 0;                      // messages
+  UnsentBatches unsent_{window_->unsent_bytes()};  // begin at next_
   bool reading_ = false;
   // The last response was an ack, so the follower knows the partition and will not delay a bundle to learn of it.
   bool acknowledged_ = false;

@@ -27,6 +27,8 @@ class FollowerWindow {
   explicit FollowerWindow(io::Loop& loop, std::function<void()> falls_behind = [] {});
 
   io::Admission& admission() { return admission_; }
+  /// Of the UnsentBatches of all links to this follower.
+  std::size_t& unsent_bytes() { return unsent_bytes_; }
   void on_appended(std::uint64_t bytes) { appended_bytes_ += bytes; }
   void on_acknowledged(std::uint64_t bytes, io::TimePoint now) {
     acknowledged_bytes_ += bytes;
@@ -41,6 +43,7 @@ class FollowerWindow {
   io::Admission admission_;
   const std::function<void()> falls_behind_;
   io::TimePoint acknowledged_at_ = io::TimePoint::min();
+  std::size_t unsent_bytes_ = 0;
   std::uint64_t appended_bytes_ = 0;  // these two since the last comparison
   std::uint64_t acknowledged_bytes_ = 0;
   io::Timer comparison_;
@@ -87,6 +90,8 @@ class FollowerWindows {
   bool is_overloaded() const {
     return writes_.queue_since() && writes_.loop().now() - *writes_.queue_since() >= limits::kSlowAfter;
   }
+  /// The quorum has lately not kept up with the writers, if only for a moment.
+  bool was_full() const { return writes_.full_at() > writes_.loop().now() - limits::kSlowAfter; }
   bool has_given_up_own_disk() const { return writes_.has_given_up(*own_disk_); }
   /// The replica has a queue and sets the writers' pace, so it falls no further behind.
   bool writers_wait_for(NodeId follower) { return writes_.follows(of(follower)->admission()); }

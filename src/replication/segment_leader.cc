@@ -202,7 +202,8 @@ bool SegmentLeader::own_disk_is_only_full() const {
   const FollowerWindows* const windows = replicas_.windows;
   if (windows == nullptr || windows->has_given_up_own_disk()) return false;
   if (windows->is_overloaded()) return true;
-  return replicas_.store != nullptr && replicas_.store->is_saturated() && !pace_.falls_behind();
+  const bool is_busy = windows->was_full() || (replicas_.store != nullptr && replicas_.store->is_saturated());
+  return is_busy && !pace_.falls_behind();
 }
 
 void SegmentLeader::confirm(io::Done done) {
