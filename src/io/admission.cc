@@ -120,7 +120,6 @@ void Admission::enqueue(Sender& sender, std::uint64_t bytes) {
   sender.virtual_time_ = std::max(sender.virtual_time_, virtual_time_ - kSavedBytes);
   sender.wanted_ = bytes;
   sender.turn_ = turns_.emplace(sender.virtual_time_ + static_cast<std::int64_t>(bytes), &sender);
-  if (in_flight_ >= window_.bytes()) full_at_ = loop_.turn_time();
   give_turns_soon();
   begin_queue();
 }

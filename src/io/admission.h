@@ -129,8 +129,6 @@ class Admission final : public Stage {
   std::size_t waiting() const { return turns_.size(); }
   /// Since when senders have had to wait, apart from short breaks.
   std::optional<TimePoint> queue_since() const { return queue_since_; }
-  /// When a sender last had to wait because the window was full, and not for a stage.
-  TimePoint full_at() const { return full_at_; }
   /// `began` runs when queue_since() gets a value.
   void on_queue(std::function<void()> began) { on_queue_ = std::move(began); }
   /// The bytes a second that the senders have had in the last seconds, by their names. REQUIRES: queue_since().
@@ -176,7 +174,6 @@ class Admission final : public Stage {
   std::size_t next_to_check_ = 0;  // of senders_
   std::optional<TimePoint> queue_since_;
   TimePoint queued_at_{};  // when a sender was last seen waiting
-  TimePoint full_at_ = TimePoint::min();
   TimePoint counted_since_{};
   std::map<std::string, std::uint64_t> recent_bytes_of_gone_;  // of senders that have left, by name
   std::function<void()> on_queue_ = [] {};

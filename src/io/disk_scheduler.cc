@@ -33,6 +33,8 @@ constexpr Duration kSaturationLasts = std::chrono::milliseconds(500);
 constexpr std::uint64_t kPiecesToSaturate = 9;
 /// What the writers must keep in flight afterwards. It is less, since batches that gather are not in flight.
 constexpr std::uint64_t kPiecesOfSaturation = 3;
+/// A write during which the disk has transferred this much was slow because of a queue.
+constexpr double kBytesOfQueue = 1'000'000;
 constexpr Duration kWindowRestartsAfter = std::chrono::milliseconds(200);
 constexpr std::uint64_t kPiecesInALargeWindow = 4;
 /// A fast disk has pieces of this many times the usual size, and a window of two such pieces at least. Smaller ones
@@ -247,6 +249,13 @@ DiskCost DiskScheduler::total_cost() const {
 Duration DiskScheduler::deadline(DiskOperation operation) const {
   const std::lock_guard lock(mutex_);
   return window_.deadline(operation);
+}
+
+bool DiskScheduler::has_queue_of(Duration latency) const {
+  const std::lock_guard lock(mutex_);
+  const double bytes =
+      static_cast<double>(throughput_.bytes_per_second()) * std::chrono::duration<double>(latency).count();
+  return bytes >= kBytesOfQueue;
 }
 
 DiskFigures DiskScheduler::figures() const {

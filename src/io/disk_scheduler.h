@@ -84,6 +84,8 @@ class DiskScheduler {
   bool is_fast() const { return fast_for_.load(std::memory_order_relaxed) > Duration(0); }
   /// The disk's bandwidth is what limits the writers.
   bool is_saturated(TimePoint now) const { return now < saturated_until_.load(std::memory_order_relaxed); }
+  /// The disk transfers so much within `latency` that a write which takes that long waits for others.
+  bool has_queue_of(Duration latency) const;
   DiskFigures figures() const;
 
  private:

@@ -22,7 +22,11 @@ bool DiskPace::moved(Offset high_watermark, Offset durable, io::TimePoint now) {
   if (!followed_->quorum_took && high_watermark >= followed_->end) followed_->quorum_took = took;
   if (durable < followed_->end) return false;
   const bool slow = followed_->quorum_took && took >= std::max(kFactor * *followed_->quorum_took, kMinSlow);
-  if (slow_appends_ == 0) slow_since_ = followed_->begun;
+  if (slow_appends_ == 0) {
+    slow_since_ = followed_->begun;
+    slow_latency_ = {};
+  }
+  slow_latency_ = std::max(slow_latency_, took);
   slow_appends_ = slow ? slow_appends_ + 1 : slow_appends_ / 2;
   followed_.reset();
   if (slow_appends_ < kMinAppends || now - slow_since_ < limits::kSlowAfter) return false;

@@ -90,8 +90,6 @@ class FollowerWindows {
   bool is_overloaded() const {
     return writes_.queue_since() && writes_.loop().now() - *writes_.queue_since() >= limits::kSlowAfter;
   }
-  /// The quorum has lately not kept up with the writers, if only for a moment.
-  bool was_full() const { return writes_.full_at() > writes_.loop().now() - limits::kSlowAfter; }
   bool has_given_up_own_disk() const { return writes_.has_given_up(*own_disk_); }
   /// The replica has a queue and sets the writers' pace, so it falls no further behind.
   bool writers_wait_for(NodeId follower) { return writes_.follows(of(follower)->admission()); }

@@ -202,8 +202,7 @@ bool SegmentLeader::own_disk_is_only_full() const {
   const FollowerWindows* const windows = replicas_.windows;
   if (windows == nullptr || windows->has_given_up_own_disk()) return false;
   if (windows->is_overloaded()) return true;
-  const bool is_busy = windows->was_full() || (replicas_.store != nullptr && replicas_.store->is_saturated());
-  return is_busy && !pace_.falls_behind();
+  return replicas_.store != nullptr && replicas_.store->has_queue_of(pace_.slow_latency()) && !pace_.falls_behind();
 }
 
 void SegmentLeader::confirm(io::Done done) {

@@ -186,7 +186,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
   }
 
   bool awaits_segment_writes() const override { return flusher_.is_awaited(); }
-  bool is_saturated() const override { return context_->options.wal_scheduler->is_saturated(context_->loop.now()); }
+  bool has_queue_of(io::Duration time) const override { return context_->options.wal_scheduler->has_queue_of(time); }
   io::TimePoint written_at() const override { return wal_.written_at(); }
   std::optional<io::TimePoint> writing_since() const override { return wal_.writing_since(); }
 

@@ -100,8 +100,8 @@ class ShardStore {
   virtual std::optional<io::TimePoint> writing_since() const { return std::nullopt; }
   /// Appends that bypass the WAL wait for writes of their segments' files.
   virtual bool awaits_segment_writes() const { return false; }
-  /// The disk's bandwidth is what limits the writers.
-  virtual bool is_saturated() const { return false; }
+  /// The load on the WAL's disk explains that a write takes this long.
+  virtual bool has_queue_of(io::Duration /*latency*/) const { return false; }
   /// When a write of the WAL has last completed.
   virtual io::TimePoint written_at() const { return io::TimePoint::min(); }
 
