@@ -173,9 +173,8 @@ void Admission::watch_queue() {
     }
     follow_stages();
     fade_rates();
-    if (loop_.turn_time() - queued_at_ < kQueueBreak) return watch_queue();
+    if (waits_for_stage_ || loop_.turn_time() - queued_at_ < kQueueBreak) return watch_queue();
     queue_since_.reset();
-    waits_for_stage_ = false;
   });
 }
 

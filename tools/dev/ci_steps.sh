@@ -88,7 +88,10 @@ ci_step_planted() { "$ROOT/dev" sim --planted-bugs; }
 ci_step_lost_writes() { ci_simulate --all-cores 30 --time 20 --workloads lost-writes; }
 ci_step_sites() { ci_simulate --all-cores 30 --time 1 --workloads mirror-failovers; }
 ci_step_liveness() { ci_simulate --all-cores 200 --time 2 --workloads liveness; }
-ci_step_overload() { ci_simulate --all-cores 18 --nodes 3 --time 1 --workloads overload; }
+ci_step_overload() {
+  ci_simulate --all-cores 18 --nodes 3 --time 1 --workloads overload &&
+    ci_simulate --all-cores 12 --nodes 5 --time 1 --workloads overload
+}
 ci_step_seeds() { ci_simulate --probes 170 --time 20; }
 
 ci_step_new_seeds() {
