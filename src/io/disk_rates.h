@@ -46,6 +46,7 @@ class Throughput {
   /// In the last sample the writers mostly queued, and with large requests. False for a while if the throughput has
   /// collapsed since then: what the store does about saturation has cost more than it saves.
   bool is_saturated() const { return is_saturated_; }
+  bool has_collapsed(TimePoint now) const { return now < unsaturated_until_; }
   /// The highest rate of the last few minutes.
   std::uint64_t peak_bytes_per_second() const;
 

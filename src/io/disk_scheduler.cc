@@ -26,11 +26,13 @@ constexpr Duration kFastWalLatency = std::chrono::microseconds(300);
 constexpr Duration kFastLasts = std::chrono::seconds(5);
 /// The rest of a longer time between two requests is no use of the disk.
 constexpr Duration kMaxGapInUse = std::chrono::milliseconds(100);
-/// How long a disk counts as saturated after the last sign of it.
-constexpr Duration kSaturationLasts = std::chrono::milliseconds(500);
+/// How long a disk counts as saturated after the last sign of it. In each gap, records are written twice again.
+constexpr Duration kSaturationLasts = std::chrono::seconds(2);
 /// With less in flight to the WAL, as from one producer of a few partitions, runs would leave the disk idle between
 /// their syncs.
 constexpr std::uint64_t kPiecesToSaturate = 9;
+/// Fewer are enough if they take the disk 20 ms, which is long against a sync. On such a disk admission allows no more.
+constexpr std::uint64_t kSaturatingQueuesPerSecond = 50;
 /// What the writers must keep in flight afterwards. It is less, since batches that gather are not in flight.
 constexpr std::uint64_t kPiecesOfSaturation = 3;
 /// A write during which the disk has transferred this much was slow because of a queue.
@@ -201,10 +203,13 @@ void DiskScheduler::learn(const std::optional<DiskProbe>& probe, TimePoint now) 
   }
   DiskCost done = total_cost();
   done.bytes -= bytes_in_flight_;
-  const bool writers_queue = is_saturated(now) ? writers_weight() >= kPiecesOfSaturation * options_.piece_bytes
-                                               : wal_bytes_ >= kPiecesToSaturate * options_.piece_bytes;
+  const std::uint64_t to_stay = kPiecesOfSaturation * options_.piece_bytes;
+  const std::uint64_t to_saturate = std::clamp(throughput_.bytes_per_second() / kSaturatingQueuesPerSecond, to_stay,
+                                               kPiecesToSaturate * options_.piece_bytes);
+  const bool writers_queue = is_saturated(now) ? writers_weight() >= to_stay : wal_bytes_ >= to_saturate;
   throughput_.observe(done, writers_queue, now);
   if (throughput_.is_saturated()) saturated_until_ = now + kSaturationLasts;
+  if (throughput_.has_collapsed(now)) saturated_until_ = now;
   const bool responds_fast = probe && probe->bytes >= options_.piece_bytes && !throughput_.is_saturated() &&
                              std::max(probe->latency, window_.unloaded_latency(probe->operation)) < kFastLatency;
   judge_speed(responds_fast || throughput_.bytes_per_second() >= kFastBytesPerSecond, now);

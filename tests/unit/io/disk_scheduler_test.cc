@@ -128,6 +128,14 @@ TEST_F(DiskLoads, NoClassStarvesBesideWritersThatFillTheVolume) {
   EXPECT_TRUE(scheduler_->is_saturated(world_.now()));
 }
 
+TEST_F(DiskLoads, ItsOwnLoadExplainsALongLatencyOfABusyVolumeOnly) {
+  keep_writing(add_shard(), DiskClass::kFlush);
+  EXPECT_FALSE(scheduler_->has_queue_of(1s));
+  world_.run_for(1s);
+  EXPECT_TRUE(scheduler_->has_queue_of(100ms));
+  EXPECT_FALSE(scheduler_->has_queue_of(1ms));
+}
+
 TEST_F(DiskLoads, SaturationIsDroppedForAWhileWhenTheThroughputCollapses) {
   for (int write = 0; write < 4; ++write) flood_wal();
   keep_writing(add_shard(), DiskClass::kFlush);
