@@ -146,9 +146,12 @@ void PartitionProducers::report_problems(std::string_view partition, Problems& p
     return unwritable("idempotent producers wait, while the leader looks for their last batches",
                       "That ends by itself.");
   }
-  unwritable("idempotent producers are refused, since their last batches cannot be read",
-             "Start the nodes that hold the last segments, or make the bucket reachable. If those segments are "
-             "damaged, trim the topic past the damage.");
+  unwritable(
+      "idempotent producers are refused, since their last batches cannot be read",
+      replica_->has_met_damage()
+          ? "Start the other nodes that hold the last segments. If all copies are damaged, trim the topic past "
+            "the damage."
+          : "Start the nodes that hold the last segments, check the links to them, or make the bucket reachable.");
 }
 
 }  // namespace walrus::producers

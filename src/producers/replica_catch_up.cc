@@ -44,6 +44,7 @@ io::Flow<> ReplicaProducers::run_catch_up() {
   const Status caught_up = co_await catch_up();
   const auto self = shared_from_this();  // a waiter may be the last owner
   is_catching_up_ = false;
+  has_met_damage_ = !caught_up && caught_up.error().code == ErrorCode::kCorrupt;
   if (caught_up) {
     is_failing_ = false;
     awaits_peer_since_.reset();

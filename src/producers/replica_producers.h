@@ -63,6 +63,8 @@ class ReplicaProducers : public std::enable_shared_from_this<ReplicaProducers> {
   void catch_up_now();
   /// A catch-up for the leader has failed, and none has succeeded since.
   bool is_failing() const { return is_failing_; }
+  /// The last catch-up has failed on damaged data, and not on a node or bucket that it could not reach.
+  bool has_met_damage() const { return has_met_damage_; }
 
  private:
   /// Notes the batch if it is the next one.
@@ -117,6 +119,7 @@ class ReplicaProducers : public std::enable_shared_from_this<ReplicaProducers> {
   // Catch-ups.
   bool is_queued_ = false;
   bool is_failing_ = false;
+  bool has_met_damage_ = false;
   bool is_catching_up_ = false;
   std::optional<io::TimePoint> awaits_peer_since_;  // as the leader, for PeerSnapshot::may_come_later
   Offset wanted_end_;                               // of encode_reaching()
