@@ -9,8 +9,10 @@
 namespace walrus::node {
 namespace {
 
-/// No multiple of the period of a container's processor quota, or all samples would fall into the same part of it.
-constexpr auto kSampleInterval = std::chrono::milliseconds(37);
+/// The time between two samples is random. A late sample comes at the start of a period of the container's processor
+/// quota, so with a fixed time the next one would always fall into the same part of a period.
+constexpr auto kMinSampleInterval = std::chrono::milliseconds(10);
+constexpr std::uint64_t kSampleSpreadMicroseconds = 60'000;
 constexpr double kSampleWeight = 0.02;
 /// A loop that has idle time runs its timers sooner.
 constexpr auto kLateTimer = std::chrono::milliseconds(5);
@@ -32,7 +34,9 @@ OverloadWatch::~OverloadWatch() {
 }
 
 void OverloadWatch::sample_later() {
-  timer_ = parts_.loop.after(kSampleInterval, [this, due = parts_.loop.now() + kSampleInterval] {
+  const io::Duration interval =
+      kMinSampleInterval + std::chrono::microseconds(parts_.loop.random() % kSampleSpreadMicroseconds);
+  timer_ = parts_.loop.after(interval, [this, due = parts_.loop.now() + interval] {
     sample(parts_.loop.now() - due);
     if (parts_.admission.queue_since()) sample_later();
   });
@@ -59,10 +63,11 @@ void OverloadWatch::report(Problems& problems) const {
   if (fullest == full_.network) told = {"its links to other nodes", "give the nodes more bandwidth"};
   if (fullest == full_.disk) told = {"its disk", "give the nodes faster disks"};
   if (fullest == full_.processor) told = {"its processors", "give the nodes more cores, or send larger batches"};
-  Problem problem{.kind = ProblemKind::kOverloaded,
-                  .cause = "it is overloaded, and writers wait for " + told.first,
-                  .advice = "No record is at risk. Let the load pass, set a quota for these clients, add nodes, or " +
-                            told.second + "."};
+  Problem problem{
+      .kind = ProblemKind::kOverloaded,
+      .cause = "it is overloaded, and writers wait for " + told.first,
+      .advice = "Overload loses no record. Let the load pass, set a quota for these clients, add nodes, or " +
+                told.second + "."};
   problem.writers = parts_.admission.rates();
   problems.add(problem);
 }
