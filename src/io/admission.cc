@@ -102,8 +102,10 @@ bool Admission::admit_in_turn(Sender& sender, std::uint64_t bytes) {
   if (sender.turn_ || sender.set_aside_ >= kMaxSetAsideBytes) return false;
   // The work may have grown since the sender asked for its turn.
   if (in_turn_ == &sender && left_of_turn_ > 0 && (has_room() || overdraft_ + bytes <= kOverdraftBytes)) {
-    left_of_turn_ -= has_room() ? std::min(bytes, left_of_turn_) : left_of_turn_;
-    if (!has_room()) {
+    if (has_room()) {
+      left_of_turn_ -= std::min(bytes, left_of_turn_);
+    } else {
+      left_of_turn_ = 0;
       sender.overdraft_ += bytes;
       overdraft_ += bytes;
     }

@@ -77,7 +77,7 @@ void Throughput::judge_saturation(bool has_queue, TimePoint now) {
   if (!is_saturated_) rate_at_saturation_ = bytes_per_second_;
   const bool is_low = has_queue && bytes_per_second_ < rate_at_saturation_ / 100 * kCollapsedPercent;
   if (std::exchange(was_low_, is_low) && is_low) unsaturated_until_ = now + kPauseAfterCollapse;
-  is_saturated_ = has_queue && now >= unsaturated_until_;
+  is_saturated_ = has_queue && !has_collapsed(now);
 }
 
 std::uint64_t Throughput::peak_bytes_per_second() const { return std::max(peak_of_period_, peak_of_previous_period_); }
