@@ -99,6 +99,7 @@ class MetadataCore final : public MetadataService, public raft::StateMachine, pu
   void propose_listener();
   void follow_node_table();
   void raise_level();
+  void propose_level(std::uint32_t level);
   bool is_responsive(RaftId member) const;
   bool caught_up(RaftId member) const;
   void watch_leader();
@@ -149,6 +150,7 @@ class MetadataCore final : public MetadataService, public raft::StateMachine, pu
   bool follow_changes_posted_ = false;
   bool submit_posted_ = false;
   bool proposing_self_ = false;
+  bool making_cluster_ = false;
   bool raising_level_ = false;
   io::TimePoint leader_seen_{};
   bool leaderless_ = false;     // there has been no leader for a while, and that was logged

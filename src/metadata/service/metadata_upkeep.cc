@@ -102,15 +102,17 @@ std::optional<UpsertNode> MetadataCore::last_known_self() {
   return last;
 }
 
-/// The first leader of a new cluster proposes the cluster's id and its own registration together.
+/// The first leader of a new cluster proposes its own registration, the level and the cluster's id together. The id comes
+/// last, since the first view is published with it: no client finds a new cluster at a lower level.
 void MetadataCore::make_cluster() {
-  if (!member_->leads() || !member_->ready() || proposing_self_ || !state_.view()->cluster_id().is_nil()) return;
-  proposing_self_ = true;
+  if (!member_->leads() || !member_->ready() || making_cluster_ || !state_.view()->cluster_id().is_nil()) return;
+  making_cluster_ = true;
+  propose_self();
+  if (options_.known_level > state_.view()->level()) propose_level(options_.known_level);
   Command init;
   init.mutable_init_cluster()->set_cluster_id(
       uuid_bytes(options_.cluster_id.value_or(Uuid(loop_.random(), loop_.random()))));
-  proposer_->propose_before_ready(init, [](Result<Applied>) {});
-  propose_self();
+  proposer_->propose_before_ready(init, [this](const Result<Applied>&) { making_cluster_ = false; });
 }
 
 /// Keeps this node's entry in the node table up to date: its addresses, its level and its settings.
@@ -175,12 +177,16 @@ void MetadataCore::raise_level() {
   // This node may run an older program than before, and not have registered its level yet.
   const std::uint32_t common = std::min(state_.view()->common_level(), options_.known_level);
   if (common <= state_.view()->level()) return;
-  raising_level_ = true;
   code_probe<"the level of the metadata rises while there are partitions">(state_.view()->partition_count() > 0);
   log::info("metadata: raising the level to {}, which all nodes support", common);
+  propose_level(common);
+}
+
+void MetadataCore::propose_level(std::uint32_t level) {
+  raising_level_ = true;
   Command command;
-  command.mutable_raise_level()->set_level(common);
-  proposer_->propose(command, [this](const Result<Applied>&) { raising_level_ = false; });
+  command.mutable_raise_level()->set_level(level);
+  proposer_->propose_before_ready(command, [this](const Result<Applied>&) { raising_level_ = false; });
 }
 
 /// Without a majority of the voters no partition can change its leader. That is logged once, with the voters that are

@@ -110,6 +110,14 @@ TEST_F(ClusterLevel, OfASnapshotWithoutOneIsTheFirst) {
   EXPECT_EQ(state_.view()->find_node(NodeId(1))->level, 1u);
 }
 
+TEST(NewCluster, HasItsLevelInItsFirstView) {
+  ServiceCluster cluster(test_seed());
+  ASSERT_TRUE(cluster.start(1));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).view()->version() > 0; }));
+  EXPECT_EQ(cluster.node(1).view()->level(), kKnownLevel);
+  EXPECT_NE(cluster.node(1).view()->find_node(NodeId(1)), nullptr);
+}
+
 TEST(RollingUpgrade, TheLevelRisesWithTheLastNodeAndOlderProgramsAreRefusedFromThenOn) {
   ServiceCluster cluster(test_seed());
   cluster.known_level = 1;
