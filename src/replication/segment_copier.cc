@@ -133,9 +133,7 @@ io::Flow<Status> SegmentCopier::fetch(Offset from) {
   if (batches && batches->empty()) batches = fail(ErrorCode::kUnavailable, "it sent no batches");
   const Status appended = batches ? append(*batches) : fail(batches.error());
   if (appended) {
-    std::size_t bytes = 0;
-    for (const SharedBytes& batch : *batches) bytes += batch.size();
-    bytes_ += bytes;
+    options_.on_fetched(total_size(*batches));
     co_await await_disk();
   } else if (!batches || appended.error().code == ErrorCode::kCorrupt) {
     if (!has_source) co_return appended;

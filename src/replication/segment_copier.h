@@ -37,6 +37,7 @@ struct CopyOptions {
   /// Reads about limits::kRepairChunkBytes of a segment that has no intact holder. Not set if the segment has an intact
   /// holder, or is not in the bucket.
   std::function<void(Offset from, storage::BatchesDone)> read_bucket = {};
+  std::function<void(std::size_t bytes)> on_fetched = [](std::size_t) {};  ///< from other nodes or from the bucket
 };
 
 class SegmentCopier {
@@ -54,8 +55,6 @@ class SegmentCopier {
   void stop() { flow_.cancel(); }
   /// The metadata version at the start.
   std::uint64_t version() const { return options_.version; }
-  /// The bytes fetched so far, from other nodes or from the bucket.
-  std::uint64_t bytes() const { return bytes_; }
 
  private:
   io::Flow<> run(io::Done done) { done(co_await copy()); }
@@ -83,7 +82,6 @@ class SegmentCopier {
   std::size_t source_ = 0;
   std::size_t damaged_sources_ = 0;  // how many sources before source_ were damaged
   bool left_over_ = false;           // this node had records before this attempt
-  std::uint64_t bytes_ = 0;
   io::RunningFlow flow_;
 };
 

@@ -230,7 +230,8 @@ void Repair::copy(const metadata::View& view, const metadata::PartitionInfo& par
                                .of_compaction = &segment == partition.cleaning->staged(),
                                .replaces_own = segment.has_replica(options_.self),
                                .verifies_all = verifies_all,
-                               .read_bucket = std::move(read_bucket)},
+                               .read_bucket = std::move(read_bucket),
+                               .on_fetched = [this](std::size_t bytes) { counters_.copied_bytes += bytes; }},
       [this, key](const Status& status) { on_copied(key, status); });
   running_[key] = copier;
   copier->start();
@@ -238,7 +239,6 @@ void Repair::copy(const metadata::View& view, const metadata::PartitionInfo& par
 
 void Repair::on_copied(storage::SegmentKey key, const Status& status) {
   const auto running = running_.find(key);
-  counters_.copied_bytes += running->second->bytes();
   if (!status) return end_copy(key, status);
   list_as_holder(key, running->second->version());
 }
