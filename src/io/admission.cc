@@ -35,9 +35,12 @@ constexpr std::size_t kMaxGoneNames = 1'000;
 /// link.
 constexpr unsigned kBlameAtTrial = 100;
 constexpr unsigned kMaxBlame = kBlameAtTrial + 30;
+constexpr double kPaceInTrial = 0.5;
+/// A stage may fail its trial by chance, and could not catch up on a full link. So it is followed again once it has
+/// nearly kept pace for this long.
+constexpr Duration kReviewInterval = std::chrono::seconds(2);
+constexpr double kPaceInReview = 0.7;
 
-/// A window that is still growing has a shorter queue.
-constexpr Duration kQueueLasts = std::chrono::seconds(1);
 constexpr std::uint64_t kBytesPerBackgroundByte = 8;
 constexpr Duration kMaxBackgroundPause = std::chrono::seconds(2);
 
@@ -173,6 +176,7 @@ void Admission::watch_queue() {
       queued_at_ = loop_.turn_time();
       set_delayed_work_aside();
     }
+    review_given_up_stages();
     follow_stages();
     fade_rates();
     if (waits_for_stage_ || loop_.turn_time() - queued_at_ < kQueueBreak) return watch_queue();
@@ -202,7 +206,8 @@ void Admission::follow_stages() {
     unsigned& blame = followed.blame;
     if (followed.stage->has_caught_up()) blame = 0;
     if (blame >= kBlameAtTrial) {
-      if (blame < kMaxBlame && ++blame == kMaxBlame && has_kept_pace(followed)) blame = 0;
+      const bool trial_ends = blame < kMaxBlame && ++blame == kMaxBlame;
+      if (trial_ends && pace_of(followed, &Followed::done_before_trial) >= kPaceInTrial) blame = 0;
       continue;
     }
     const bool has_queue = followed.stage->has_queue();
@@ -217,13 +222,27 @@ void Admission::begin_trial() {
   for (Followed& followed : stages_) followed.done_before_trial = followed.stage->done_bytes();
 }
 
-bool Admission::has_kept_pace(const Followed& followed) const {
-  const auto done = [](const Followed& one) { return one.stage->done_bytes() - one.done_before_trial; };
-  std::uint64_t most_of_others = 0;
+void Admission::review_given_up_stages() {
+  const Duration passed = loop_.turn_time() - reviewed_at_;
+  if (passed < kReviewInterval) return;
+  reviewed_at_ += passed;
+  for (Followed& followed : stages_) {
+    const bool keeps_pace = pace_of(followed, &Followed::done_before_review) >= kPaceInReview;
+    if (followed.was_given_up && followed.blame >= kMaxBlame && keeps_pace) followed.blame = 0;
+  }
+  for (Followed& followed : stages_) {
+    followed.done_before_review = followed.stage->done_bytes();
+    followed.was_given_up = followed.blame >= kMaxBlame;
+  }
+}
+
+double Admission::pace_of(const Followed& followed, std::uint64_t Followed::* since) const {
+  const auto done = [since](const Followed& one) { return static_cast<double>(one.stage->done_bytes() - one.*since); };
+  double most_of_others = 0;
   for (const Followed& other : stages_) {
     if (&other != &followed) most_of_others = std::max(most_of_others, done(other));
   }
-  return most_of_others > 0 && 2 * done(followed) >= most_of_others;
+  return most_of_others > 0 ? done(followed) / most_of_others : 0;
 }
 
 bool Admission::has_given_up(const Stage& stage) const {
@@ -232,7 +251,7 @@ bool Admission::has_given_up(const Stage& stage) const {
 }
 
 Duration Admission::background_pause(std::uint64_t bytes) const {
-  if (!queue_since_ || loop_.turn_time() - *queue_since_ < kQueueLasts) return Duration(0);
+  if (!is_overloaded()) return Duration(0);
   const auto windows = static_cast<double>(kBytesPerBackgroundByte * bytes) / static_cast<double>(window_.bytes());
   return std::min(std::chrono::duration_cast<Duration>(window_.target() * windows), kMaxBackgroundPause);
 }

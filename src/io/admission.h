@@ -23,6 +23,7 @@
 #include <string>
 #include <vector>
 
+#include "base/limits.h"
 #include "io/callback_guard.h"
 #include "io/delay_window.h"
 #include "io/loop.h"
@@ -129,6 +130,8 @@ class Admission final : public Stage {
   std::size_t waiting() const { return turns_.size(); }
   /// Since when senders have had to wait, apart from short breaks.
   std::optional<TimePoint> queue_since() const { return queue_since_; }
+  /// Senders have had to wait for longer than a window takes to grow.
+  bool is_overloaded() const { return queue_since_ && loop_.now() - *queue_since_ >= limits::kSlowAfter; }
   /// `began` runs when queue_since() gets a value.
   void on_queue(std::function<void()> began) { on_queue_ = std::move(began); }
   /// The bytes a second that the senders have had in the last seconds, by their names. REQUIRES: queue_since().
@@ -139,6 +142,8 @@ class Admission final : public Stage {
     const Stage* stage;
     unsigned blame = 0;  // grows while it keeps the other stages idle, and then during its trial
     std::uint64_t done_before_trial = 0;
+    std::uint64_t done_before_review = 0;
+    bool was_given_up = false;  // at the last review
   };
 
   bool has_room() const { return in_flight_ < window_.bytes() && !waits_for_stage_; }
@@ -153,7 +158,9 @@ class Admission final : public Stage {
   void set_delayed_work_aside();
   void follow_stages();
   void begin_trial();
-  bool has_kept_pace(const Followed& followed) const;
+  void review_given_up_stages();
+  /// What the stage has done `since` then, as a share of the most that another stage has done.
+  double pace_of(const Followed& followed, std::uint64_t Followed::* since) const;
   void fade_rates();
   void watch_window();
 
@@ -165,6 +172,7 @@ class Admission final : public Stage {
   Duration latency_{0};  // of the work that was done last
   std::vector<Followed> stages_;
   bool waits_for_stage_ = false;
+  TimePoint reviewed_at_{};
   Turns turns_;
   std::int64_t virtual_time_ = 0;  // in bytes: where the last turn began
   Sender* in_turn_ = nullptr;

@@ -86,10 +86,7 @@ class FollowerWindows {
   explicit FollowerWindows(io::Admission& writes) : writes_(writes) { writes.add_stage(*own_disk_); }
 
   const std::shared_ptr<OwnDisk>& own_disk() const { return own_disk_; }
-  /// Writers have waited for a while.
-  bool is_overloaded() const {
-    return writes_.queue_since() && writes_.loop().now() - *writes_.queue_since() >= limits::kSlowAfter;
-  }
+  bool is_overloaded() const { return writes_.is_overloaded(); }
   bool has_given_up_own_disk() const { return writes_.has_given_up(*own_disk_); }
   /// The replica has a queue and sets the writers' pace, so it falls no further behind.
   bool writers_wait_for(NodeId follower) { return writes_.follows(of(follower)->admission()); }
