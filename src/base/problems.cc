@@ -51,7 +51,7 @@ Problem& Problems::entry_for(ProblemKind kind, std::string_view cause, std::stri
   std::size_t causes = 0;
   for (Problem& known : list_) {
     if (known.kind != kind) continue;
-    if (known.cause == cause) return known;
+    if (known.cause == cause || kind == ProblemKind::kOverloaded) return known;
     if (++causes < kMaxCausesOfKind) continue;
     known.cause = "further causes, which the log of the node tells";
     return known;
@@ -61,6 +61,11 @@ Problem& Problems::entry_for(ProblemKind kind, std::string_view cause, std::stri
 
 void Problems::add(const Problem& problem) {
   Problem& entry = entry_for(problem.kind, problem.cause, problem.advice);
+  if (problem.fullness > entry.fullness) {
+    entry.cause = problem.cause;
+    entry.advice = problem.advice;
+    entry.fullness = problem.fullness;
+  }
   entry.partitions.add(problem.partitions);
   for (const auto& [name, rate] : problem.writers) entry.writers[name] += rate;
 }

@@ -50,6 +50,7 @@ struct Problem {
   std::string advice;  ///< whole sentences
   PartitionCount partitions = {};
   std::map<std::string, double> writers = {};  ///< of kOverloaded: the bytes a second of each client
+  double fullness = 0;                         ///< of kOverloaded: for what share of the time the resource was full
 
   /// The cause, followed by the heaviest writers.
   std::string full_cause() const;
@@ -59,7 +60,8 @@ struct Problem {
   std::string text() const;
 };
 
-/// A list in which problems with the same kind and cause are merged.
+/// A list in which problems with the same kind and cause are merged. Of several causes of overload, it keeps the
+/// fullest.
 class Problems {
  public:
   /// Causes beyond this limit are merged into the last entry of their kind.

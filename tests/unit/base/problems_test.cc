@@ -16,6 +16,15 @@ TEST(Problems, PartitionsWithOneCauseAreOneProblemThatNamesTheFirst) {
             "12 partitions cannot be written to (0, 1, 2, 3, 4, 5, 6, 7, 8, 9, and others): no space");
 }
 
+TEST(Problems, ShardsThatAreOverloadedNameOneResourceAndAllWriters) {
+  Problems problems;
+  problems.add({.kind = ProblemKind::kOverloaded, .cause = "links", .writers = {{"a", 1e6}}, .fullness = 0.3});
+  problems.add({.kind = ProblemKind::kOverloaded, .cause = "disk", .writers = {{"a", 1e6}}, .fullness = 0.9});
+  problems.add({.kind = ProblemKind::kOverloaded, .cause = "others", .writers = {{"b", 1e6}}, .fullness = 0.25});
+  ASSERT_THAT(problems.list(), testing::SizeIs(1));
+  EXPECT_EQ(problems.list()[0].text(), "disk. The heaviest: a, 2.00 MB/s; b, 1.00 MB/s");
+}
+
 TEST(Problems, HiddenNamesStillCount) {
   Problems problems;
   problems.add(ProblemKind::kUnreadable, "secret", "damage", "Trim it.");
