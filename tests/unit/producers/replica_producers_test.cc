@@ -107,10 +107,10 @@ class LoneReplica : public testing::Test {
     leader_->update_count();
     return "new";
   }
-  std::string problem() {
+  std::string problem(std::string Problem::* part = &Problem::cause) {
     Problems problems;
     if (leader_->has_problem()) leader_->report_problems("logs", problems);
-    return problems.list().empty() ? "" : problems.list().front().cause;
+    return problems.list().empty() ? "" : problems.list().front().*part;
   }
 
   io::SimWorld world_{1};
@@ -190,6 +190,7 @@ TEST_F(LoneReplica, LogsOnceAndReportsThatItsLogCannotBeRead) {
   log::redirect(nullptr);
   EXPECT_EQ(lines, 1);
   EXPECT_TRUE(problem().contains("cannot be read"));
+  EXPECT_FALSE(problem(&Problem::advice).contains("trim")) << "nothing is damaged";
   open_->refuse_reads({});
   world_.run_for(10s);
   EXPECT_EQ(problem(), "");
