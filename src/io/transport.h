@@ -1,15 +1,16 @@
 // Messages between nodes. A transport belongs to one loop of one node (the node loop or a shard) and keeps at most one
-// connection to the same-numbered channel of each other node. Production: net/peer/peer_transport.h over TCP.
-// Simulation: io/sim/sim_network.h.
+// connection to the same-numbered channel of each other node, and one for background calls. Production:
+// net/peer/peer_transport.h over TCP. Simulation: io/sim/sim_network.h.
 //
 // Guarantees: messages to one node on one channel arrive in the order of sending, each at most once, except that urgent
-// messages overtake others that wait for a full link. Nothing is resent.
-// A one-way message can be lost, with its connection or because the queue to that node was full. Calls (request and
-// reply) tell the two failures apart:
+// messages overtake others that wait for a full link, and that background calls keep no order with the rest. Nothing is
+// resent. A one-way message can be lost, with its connection or because the queue to that node was full. Calls (request
+// and reply) tell the two failures apart:
 //   kUnavailable     surely not executed: it was never put on a connection, or the queue to that node was full
 //   kOutcomeUnknown  it was sent, and then the connection broke or the time ran out
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -19,6 +20,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/result.h"
+#include "io/link_bytes.h"
 #include "io/loop.h"
 
 namespace walrus::io {
@@ -34,6 +36,8 @@ struct Channel {
 struct Message {
   std::uint16_t type = 0;
   bool is_urgent = false;  ///< for the sender's queue; it is not transmitted
+  /// For a call with a large reply. It has a connection of its own, where no other reply waits behind it.
+  bool is_background = false;
   std::string header;
   SharedBytes body;
   /// For a received call: expires with the connection that would carry the reply. Nullopt if the
@@ -50,6 +54,9 @@ struct LinkDiagnosis {
   bool process_has_stopped = false;
   std::string cause = {};  ///< why there is no connection; may be empty
 };
+
+/// A link has a queue if bytes wait this long, beyond its round trip.
+inline constexpr auto kLinkQueueDelay = std::chrono::milliseconds(40);
 
 class Transport {
  public:
@@ -80,6 +87,10 @@ class Transport {
   virtual bool connected(NodeId node) const = 0;
   /// Messages to `node` wait for the link, and it has carried some of their bytes within limits::kQuorumTimeout.
   virtual bool is_backlogged(NodeId /*node*/) { return false; }
+  /// It is backlogged, and its messages take clearly longer than on an idle link. Ask about every kLinkQueueDelay.
+  virtual bool has_queue(NodeId node) { return is_backlogged(node); }
+  /// All that this loop has sent and received so far.
+  virtual LinkTraffic traffic() const { return {}; }
   /// For a node that has left messages unanswered for a second. Call it several times a second.
   virtual LinkDiagnosis diagnose(NodeId /*node*/) { return {}; }
 };

@@ -23,6 +23,14 @@ namespace {
 
 constexpr int kReadsBeforeClose = 8;
 
+constinit thread_local io::LinkBytes moved_by_thread;
+
+/// The start of the kernel's tcp_info, of which the C library declares less.
+struct LongTcpInfo {
+  std::array<std::uint32_t, 37> earlier_fields;
+  std::uint32_t min_rtt_us;
+};
+
 void set_option(int descriptor, int level, int option, int value) {
   ::setsockopt(descriptor, level, option, &value, sizeof value);
 }
@@ -119,7 +127,10 @@ std::string Socket::why(const Error& error) const {
 // Bytes.
 
 std::size_t Socket::read(std::span<char> buffer, Error& error) {
-  return tls_ ? take(tls_->read(buffer), error) : socket_.read_some(asio::buffer(buffer.data(), buffer.size()), error);
+  const std::size_t size =
+      tls_ ? take(tls_->read(buffer), error) : socket_.read_some(asio::buffer(buffer.data(), buffer.size()), error);
+  moved_by_thread.received += size;
+  return size;
 }
 
 std::size_t Socket::write(std::span<const std::string_view> pieces, Error& error, std::size_t max_bytes) {
@@ -138,6 +149,7 @@ std::size_t Socket::write(std::span<const std::string_view> pieces, Error& error
     written = socket_.write_some(std::span<const asio::const_buffer>(buffers).first(count), error);
   }
   written_bytes_ += written;
+  moved_by_thread.sent += written;
   return written;
 }
 
@@ -173,6 +185,15 @@ bool Socket::retransmits() const {
   socklen_t size = sizeof info;
   return ::getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &size) != 0 || info.tcpi_retransmits > 0;
 }
+
+std::chrono::microseconds Socket::min_round_trip() const {
+  LongTcpInfo info{};
+  socklen_t size = sizeof info;
+  const bool is_known = ::getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 && info.min_rtt_us != ~0U;
+  return std::chrono::microseconds(is_known ? info.min_rtt_us : 0);
+}
+
+io::LinkBytes Socket::bytes_of_thread() { return moved_by_thread; }
 
 /// If another connection has reused the descriptor by now, a waiting read may get its empty response too early.
 bool Socket::other_side_has_ended() const { return io::has_hung_up(descriptor_); }

@@ -12,6 +12,7 @@
 #include <boost/asio/post.hpp>
 
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -22,6 +23,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "io/link_bytes.h"
 #include "net/tcp_acceptor.h"
 #include "net/tls_port.h"
 #include "security/tls_session.h"
@@ -116,6 +118,10 @@ class Socket {
   int unacknowledged() const;
   /// TCP is sending bytes again that the other side has not acknowledged in time. Also true if that is not known.
   bool retransmits() const;
+  /// The shortest that TCP has measured in the last minutes; zero if that is not known.
+  std::chrono::microseconds min_round_trip() const;
+  /// What all sockets of the calling thread have moved.
+  static io::LinkBytes bytes_of_thread();
   std::size_t written_bytes() const { return written_bytes_; }
   /// The other side's IP address, as canonical_address() spells it; empty when the connection is gone.
   std::string other_address() const;

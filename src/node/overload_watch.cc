@@ -47,12 +47,12 @@ void OverloadWatch::sample(io::Duration lateness) {
   const auto note = [](double& share, bool is_full) { share += kSampleWeight * ((is_full ? 1 : 0) - share); };
   const bool is_late = lateness >= kLateTimer;
   const metadata::ViewPtr view = parts_.metadata.view();
-  const auto is_backlogged = [this](NodeId node) { return parts_.transport.is_backlogged(node); };
+  const auto has_queue = [this](NodeId node) { return parts_.transport.has_queue(node); };
   note(full_.processor, is_late);
   const io::TimePoint now = parts_.loop.now();
   const bool log_has_queue = now - parts_.store.writing_since().value_or(now) >= kQueuedWrite;
   note(full_.disk, !is_late && (log_has_queue || parts_.store.awaits_segment_writes()));
-  note(full_.network, !is_late && std::ranges::any_of(std::views::keys(view->nodes()), is_backlogged));
+  note(full_.network, !is_late && std::ranges::any_of(std::views::keys(view->nodes()), has_queue));
 }
 
 void OverloadWatch::report(Problems& problems) const {
@@ -68,6 +68,7 @@ void OverloadWatch::report(Problems& problems) const {
       .cause = "it is overloaded, and writers wait for " + told.first,
       .advice = "Overload loses no record. Let the load pass, set a quota for these clients, add nodes, or " +
                 told.second + "."};
+  problem.fullness = fullest;
   problem.writers = parts_.admission.rates();
   problems.add(problem);
 }

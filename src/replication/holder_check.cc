@@ -50,8 +50,9 @@ io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, N
   request.set_version(version);
   request.set_uncached(uncached);
   request.set_background(true);
-  const auto reply =
-      co_await io::await_reply(transport, holder, io::make_message(peer::FETCH, request), limits::kCallTimeout);
+  io::Message message = io::make_message(peer::FETCH, request);
+  message.is_background = true;
+  const auto reply = co_await io::await_reply(transport, holder, std::move(message), limits::kCallTimeout);
   co_return reply ? split_batches(reply->body) : fail(reply.error());
 }
 

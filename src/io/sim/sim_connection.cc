@@ -36,7 +36,7 @@ bool SimConnection::send(SideName from, SimFrame frame) {
     return true;
   }
   pipe.bytes += size;
-  if (network_.bytes_per_second_ == 0 && pipe.unsent.empty()) {
+  if (network_.bandwidth_of(sender) == 0 && pipe.unsent.empty()) {
     propagate(from, std::move(frame));
     return true;
   }
@@ -56,7 +56,7 @@ void SimConnection::transmit(SideName from, std::size_t sent_bytes) {
   std::shared_ptr<int>& senders = network_.senders_[sides_[from].node];
   if (!senders) senders = std::make_shared<int>();
   const std::size_t bytes = std::min(kBurstBytes, pipe.unsent.front().size() - sent_bytes);
-  const std::uint64_t rate = network_.bytes_per_second_;
+  const std::uint64_t rate = network_.bandwidth_of(sides_[from].node);
   const Duration time = rate == 0 ? Duration(0) : Duration(bytes * std::nano::den / rate) * senders.use_count();
   auto on_sent = [weak = weak_from_this(), from, sent = sent_bytes + bytes, share = senders]() mutable {
     share.reset();
@@ -73,6 +73,7 @@ void SimConnection::transmit(SideName from, std::size_t sent_bytes) {
 
 void SimConnection::propagate(SideName from, SimFrame frame) {
   Pipe& pipe = pipes_[from];
+  sides_[from].bytes->sent += frame.size();
   const Duration delay = network_.delay(sides_[from].node, sides_[other(from)].node);
   pipe.last_arrival = std::max(pipe.last_arrival, network_.world_.environment().now() + delay);
   pipe.frames.push_back({pipe.last_arrival, std::move(frame)});
@@ -94,6 +95,7 @@ void SimConnection::arrive(SideName from) {
   SimFrame frame = std::move(pipe.frames.front().frame);
   pipe.frames.pop_front();
   pipe.bytes -= frame.size();
+  sides_[to].bytes->received += frame.size();
   if (!pipe.frames.empty()) arm(from);
   ++network_.delivered_;
   network_.maybe_replay(sides_[from], sides_[to], frame);

@@ -36,6 +36,7 @@ class SimConnection : public std::enable_shared_from_this<SimConnection> {
     NodeId node;
     std::uint32_t channel;
     Loop* loop;
+    std::shared_ptr<LinkBytes> bytes;  ///< of its transport
     std::function<void(const std::shared_ptr<SimConnection>&, SimFrame)> on_frame;
     std::function<void(const std::shared_ptr<SimConnection>&, const std::string& why)> on_broken;
   };

@@ -59,6 +59,8 @@ class SimNetwork {
   void set_loss(double probability);
   /// What each node can send; 0: no limit. Its connections share that equally, and messages queue in each of them.
   void set_bandwidth(std::uint64_t bytes_per_second) { bytes_per_second_ = bytes_per_second; }
+  /// Overrides that for one node.
+  void set_bandwidth(NodeId node, std::uint64_t bytes_per_second) { bandwidths_[node] = bytes_per_second; }
   /// For one direction of one link.
   void set_delays(NodeId from, NodeId to, Duration low, Duration high);
   void set_loss(NodeId from, NodeId to, double probability);
@@ -123,6 +125,9 @@ class SimNetwork {
   Duration delay(NodeId from, NodeId to);
   bool loses(NodeId from, NodeId to);
   Duration lateness();
+  std::uint64_t bandwidth_of(NodeId node) const {
+    return bandwidths_.contains(node) ? bandwidths_.at(node) : bytes_per_second_;
+  }
   void maybe_replay(const SimConnection::Side& from, const SimConnection::Side& to, const SimFrame& frame);
 
   /// The node that listens, or last listened, at an address.
@@ -137,6 +142,7 @@ class SimNetwork {
   Random random_;
   Link defaults_;
   std::map<Pair, Link> links_;
+  std::map<NodeId, std::uint64_t> bandwidths_;
   std::map<std::pair<NodeId, std::uint32_t>, SimTransport*> transports_;
   std::map<std::string, NodeId> addresses_;
   std::set<NodeId> nodes_;

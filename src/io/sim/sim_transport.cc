@@ -96,6 +96,7 @@ void SimPeerLink::on_connected(SimTransport& called) {
   connection_ = transport_.network_.connect({.node = transport_.node_,
                                              .channel = transport_.channel_,
                                              .loop = &transport_.loop_,
+                                             .bytes = transport_.bytes_,
                                              .on_frame =
                                                  [weak = weak_from_this()](const auto&, SimFrame frame) {
                                                    if (const auto self = weak.lock()) {
@@ -230,6 +231,7 @@ SimConnection::Side SimTransport::side() {
   return {.node = node_,
           .channel = channel_,
           .loop = &loop_,
+          .bytes = bytes_,
           .on_frame = [this](const auto& connection, SimFrame frame) { on_frame(connection, std::move(frame)); },
           .on_broken = [this](const auto& connection, const std::string&) { std::erase(accepted_, connection); }};
 }

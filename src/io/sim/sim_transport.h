@@ -79,6 +79,7 @@ class SimTransport final : public Transport {
   void call_address(const std::string& host_port, Message message, Duration timeout, Reply reply) override;
   bool connected(NodeId node) const override;
   bool is_backlogged(NodeId node) override;
+  LinkTraffic traffic() const override { return {*bytes_, *bytes_}; }
   LinkDiagnosis diagnose(NodeId node) override;
 
  private:
@@ -97,6 +98,7 @@ class SimTransport final : public Transport {
   const std::uint32_t channel_;
   SimLoop& loop_;
   Handler handler_;
+  const std::shared_ptr<LinkBytes> bytes_ = std::make_shared<LinkBytes>();
   std::map<NodeId, std::shared_ptr<SimPeerLink>> links_;
   std::map<std::uint64_t, std::shared_ptr<SimPeerLink>> guests_;  ///< the links of call_address()
   std::uint64_t next_guest_ = 0;

@@ -25,6 +25,8 @@ constexpr int kPeerReadsPerTurn = 8;
 constexpr int kMaxUnsentSocketBytes = 128 * limits::kKiB;
 /// Fewer bytes may be on their way on any link.
 constexpr std::uint64_t kMinBacklogBytes = 4 * limits::kKiB;
+
+constinit thread_local io::LinkBytes peer_bytes_of_thread;
 }  // namespace
 
 PeerConnection::PeerConnection(io::AsioLoop& loop, std::shared_ptr<Socket> socket, PeerConnectionOptions options)
@@ -95,6 +97,7 @@ bool PeerConnection::receive() {
   WALRUS_ASSERT(capacity > 0);
   error_code error;
   const std::size_t size = socket_->read({into, capacity}, error);
+  peer_bytes_of_thread.received += size;
   if (Socket::would_block(error)) return false;
   if (error) {
     fail_with(ErrorCode::kUnavailable, socket_->why(error));
@@ -216,6 +219,7 @@ error_code PeerConnection::write_some() {
   }
   error_code error;
   const std::size_t written = socket_->write(gather_, error);
+  peer_bytes_of_thread.sent += written;
   if (!error) consume(written);
   return error;
 }
@@ -265,7 +269,8 @@ void PeerConnection::note_progress() {
 }
 
 std::uint64_t PeerConnection::measure_backlog() {
-  const std::uint64_t in_socket = std::min(static_cast<std::uint64_t>(socket_->unacknowledged()), written_);
+  const std::uint64_t in_socket =
+      delivered_ == written_ ? 0 : std::min(static_cast<std::uint64_t>(socket_->unacknowledged()), written_);
   if (written_ - in_socket > delivered_) delivers_since_ = measured_at_;
   delivered_ = std::max(delivered_, written_ - in_socket);
   measured_at_ = loop_.now();
@@ -275,6 +280,17 @@ std::uint64_t PeerConnection::measure_backlog() {
 bool PeerConnection::is_backlogged() {
   return measure_backlog() >= kMinBacklogBytes && measured_at_ - delivers_since_ < limits::kQuorumTimeout;
 }
+
+bool PeerConnection::has_queue() {
+  // TCP delays the acknowledgement of a few bytes on an idle link, too.
+  const bool waits = is_backlogged() && delivered_ + kMinBacklogBytes <= timed_end_;
+  if (waits && measured_at_ - timed_since_ < io::kLinkQueueDelay + socket_->min_round_trip()) return has_queue_;
+  timed_end_ = written_ + queued_bytes_;
+  timed_since_ = measured_at_;
+  return has_queue_ = waits;
+}
+
+io::LinkBytes PeerConnection::bytes_of_thread() { return peer_bytes_of_thread; }
 
 void PeerConnection::tick() {
   // Counted in our own ticks, not in time: after a pause of this process the bytes that have arrived are read first.

@@ -64,6 +64,10 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   bool congested() const { return queued_bytes_ > options_.max_queued_bytes / 2; }
   /// As io::Transport::is_backlogged().
   bool is_backlogged();
+  /// As io::Transport::has_queue().
+  bool has_queue();
+  /// What all such connections of the calling thread have moved.
+  static io::LinkBytes bytes_of_thread();
   /// Ids of the calls of which no byte has left; for on_closed.
   std::vector<std::uint64_t> unsent_calls() const;
 
@@ -121,6 +125,9 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   std::uint64_t delivered_ = 0;  // at measured_at_
   io::TimePoint measured_at_{};
   io::TimePoint delivers_since_{};  // the other side has received something after this time
+  std::uint64_t timed_end_ = 0;     // has_queue() waits for the delivery of the bytes up to here
+  io::TimePoint timed_since_{};
+  bool has_queue_ = false;
 
   io::Timer tick_;
   bool sent_since_tick_ = false;

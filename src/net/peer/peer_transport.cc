@@ -63,7 +63,9 @@ void PeerTransport::set_cluster_id(const Uuid& cluster_id) { context_.self.clust
 
 void PeerTransport::stop() {
   if (std::exchange(stopped_, true)) return;
-  for (const auto& [node, link] : std::exchange(links_, {})) link->close("this node is stopping");
+  for (Links* const links : {&links_, &background_links_}) {
+    for (const auto& [node, link] : std::exchange(*links, {})) link->close("this node is stopping");
+  }
   for (const auto& link : std::exchange(guests_, {})) link->close("this node is stopping");
   for (const auto& inbound : std::exchange(inbound_, {})) inbound->connection->close();
 }
@@ -90,11 +92,13 @@ void PeerTransport::set_address(NodeId node, const std::string& host_port) {
     context_.loop.post([inbound] { inbound->closed(); });
     return true;
   });
-  auto& link = links_[node];
-  if (link) {
-    link->set_address(host_port);
-  } else {
-    link = std::make_shared<PeerLink>(context_, node, host_port);
+  for (Links* const links : {&links_, &background_links_}) {
+    auto& link = (*links)[node];
+    if (link) {
+      link->set_address(host_port);
+    } else {
+      link = std::make_shared<PeerLink>(context_, node, host_port);
+    }
   }
 }
 
@@ -106,15 +110,15 @@ void PeerTransport::forget(NodeId node) {
     context_.loop.post([inbound] { inbound->closed(); });
     return true;
   });
-  const auto found = links_.find(node);
-  if (found == links_.end()) return;
-  const auto link = found->second;
-  links_.erase(found);
-  link->close("the node is no longer part of the cluster");
+  for (Links* const links : {&links_, &background_links_}) {
+    if (const auto gone = links->extract(node)) gone.mapped()->close("the node is no longer part of the cluster");
+  }
 }
 
 void PeerTransport::hang_up(NodeId node, const std::string& why) {
-  if (const auto found = links_.find(node); found != links_.end()) found->second->hang_up(why);
+  for (Links* const links : {&links_, &background_links_}) {
+    if (const auto found = links->find(node); found != links->end()) found->second->hang_up(why);
+  }
 }
 
 void PeerTransport::send(NodeId to, io::Message message) {
@@ -122,8 +126,9 @@ void PeerTransport::send(NodeId to, io::Message message) {
 }
 
 void PeerTransport::call(NodeId to, io::Message message, io::Duration timeout, io::Reply reply) {
-  const auto found = links_.find(to);
-  if (found != links_.end()) {
+  Links& links = message.is_background ? background_links_ : links_;
+  const auto found = links.find(to);
+  if (found != links.end()) {
     found->second->call(std::move(message), timeout, std::move(reply));
     return;
   }
@@ -151,6 +156,15 @@ bool PeerTransport::connected(NodeId node) const {
 bool PeerTransport::is_backlogged(NodeId node) {
   const auto found = links_.find(node);
   return found != links_.end() && found->second->is_backlogged();
+}
+
+bool PeerTransport::has_queue(NodeId node) {
+  const auto found = links_.find(node);
+  return found != links_.end() && found->second->has_queue();
+}
+
+io::LinkTraffic PeerTransport::traffic() const {
+  return {.with_nodes = PeerConnection::bytes_of_thread(), .in_all = Socket::bytes_of_thread()};
 }
 
 io::LinkDiagnosis PeerTransport::diagnose(NodeId node) {

@@ -58,6 +58,8 @@ class PeerTransport final : public io::Transport {
   void call_address(const std::string& host_port, io::Message message, io::Duration timeout, io::Reply reply) override;
   bool connected(NodeId node) const override;
   bool is_backlogged(NodeId node) override;
+  bool has_queue(NodeId node) override;
+  io::LinkTraffic traffic() const override;
   io::LinkDiagnosis diagnose(NodeId node) override;
 
   void hang_up(NodeId node, const std::string& why) override;
@@ -79,13 +81,15 @@ class PeerTransport final : public io::Transport {
  private:
   /// A connection that another node opened.
   struct Inbound;
+  using Links = std::unordered_map<NodeId, std::shared_ptr<PeerLink>>;
 
   void on_message(const std::shared_ptr<Inbound>& inbound, protocol::PeerFrameKind kind, std::uint64_t call_id,
                   io::Message message);
 
   PeerLinkContext context_;
   io::Transport::Handler handler_;
-  std::unordered_map<NodeId, std::shared_ptr<PeerLink>> links_;
+  Links links_;
+  Links background_links_;                      // to the same nodes
   std::set<std::shared_ptr<PeerLink>> guests_;  // the links of call_address()
   std::set<std::shared_ptr<Inbound>> inbound_;
   bool stopped_ = false;
