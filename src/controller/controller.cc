@@ -37,6 +37,7 @@ constexpr auto kFutureLogInterval = std::chrono::hours(1);
 
 /// A newer version may report a value that this one does not know.
 metadata::Degradation known_degradation(std::uint32_t number) {
+  if (number == std::to_underlying(metadata::Degradation::kLinkSlow)) return metadata::Degradation::kLinkSlow;
   return static_cast<metadata::Degradation>(
       std::min<std::uint32_t>(number, std::to_underlying(metadata::Degradation::kDiskFailing)));
 }
@@ -106,7 +107,11 @@ bool Controller::handle(NodeId from, const io::Message& message) {
   if (!heartbeat || heartbeat->version() == 0) return true;
   heard_at_ = loop_.now();
   if (is_unreachable(from)) return true;
-  lateness_[from] = std::chrono::milliseconds(heartbeat->lateness_ms());
+  paces_[from] = {std::chrono::milliseconds(heartbeat->lateness_ms()),
+                  std::chrono::milliseconds(heartbeat->processor_ms())};
+  link_pace_.heard(
+      from, {nodes_in(heartbeat->queued_for()), {heartbeat->proven_send_rate(), heartbeat->proven_receive_rate()}},
+      loop_.now());
   liveness_.heard(from, loop_.now(), known_degradation(heartbeat->trouble()), nodes_in(heartbeat->unheard()),
                   {nodes_in(heartbeat->unstable()), nodes_in(heartbeat->crashing()), heartbeat->reached()});
   return true;
@@ -116,14 +121,26 @@ bool Controller::is_unreachable(NodeId node) const {
   return links_ != nullptr && links_->contains(node) && links_->at(node).is_broken();
 }
 
-/// The median of the other nodes that are alive.
-io::Duration Controller::usual_lateness() const {
-  std::vector<io::Duration> all;
-  for (const auto& [node, lateness] : lateness_) {
-    if (liveness_.alive(node, loop_.now())) all.push_back(lateness);
+/// The medians of the other nodes that are alive. Of two middle values, the slower one counts.
+MachinePace Controller::usual_pace() const {
+  std::vector<MachinePace> all;
+  for (const auto& [node, pace] : paces_) {
+    if (liveness_.alive(node, loop_.now())) all.push_back(pace);
   }
-  std::ranges::sort(all);
-  return all.empty() ? io::Duration(0) : all[all.size() / 2];
+  if (all.empty()) return {};
+  std::ranges::sort(all, std::less(), &MachinePace::lateness);
+  const io::Duration lateness = all[all.size() / 2].lateness;
+  std::ranges::sort(all, std::greater(), &MachinePace::processor_time);
+  return {lateness, all[all.size() / 2].processor_time};
+}
+
+/// At a lower metadata level, the nearest that older nodes know.
+metadata::Degradation Controller::own_degradation(const metadata::View& view) {
+  using enum metadata::Degradation;
+  if (link_meter_ != nullptr && link_pace_.evaluate(link_meter_->sum(), loop_.now())) health_check_.note_slow_link();
+  const metadata::Degradation found = health_check_.evaluate(view.version(), usual_pace());
+  if (found == kDiskFailing && view.level() < metadata::kDiskLevel) return kDiskSlow;
+  return found == kLinkSlow && view.level() < metadata::kUnstableLevel ? kStarved : found;
 }
 
 void Controller::tick() {
@@ -142,10 +159,7 @@ void Controller::tick() {
   if (stood_still || was_alone || (elected && view->level() < metadata::kDegradationLevel)) liveness_.reset(now);
   if (stood_still || elected) departed_ = DepartedNodes(repair_grace_);
   leading_ = leads;
-  metadata::Degradation degradation = health_check_.evaluate(view->version(), usual_lateness());
-  if (degradation == metadata::Degradation::kDiskFailing && view->level() < metadata::kDiskLevel) {
-    degradation = metadata::Degradation::kDiskSlow;  // the nearest that older nodes know
-  }
+  const metadata::Degradation degradation = own_degradation(*view);
   const LinkReport links = links_ != nullptr ? report_of(*links_, now) : LinkReport();
   for (const NodeId node : std::views::keys(view->nodes())) {
     liveness_.expect(node, now);
@@ -174,7 +188,12 @@ void Controller::send_heartbeats(const metadata::View& view, std::optional<NodeI
   heartbeat.set_node_id(self_.value());
   heartbeat.set_version(view.version());
   heartbeat.set_trouble(static_cast<std::uint32_t>(degradation));
-  heartbeat.set_lateness_ms(static_cast<std::uint32_t>(health_check_.lateness() / std::chrono::milliseconds(1)));
+  const MachinePace pace = health_check_.pace();
+  heartbeat.set_lateness_ms(static_cast<std::uint32_t>(pace.lateness / std::chrono::milliseconds(1)));
+  heartbeat.set_processor_ms(static_cast<std::uint32_t>(pace.processor_time / std::chrono::milliseconds(1)));
+  for (const NodeId node : link_pace_.report().queued_for) heartbeat.add_queued_for(node.value());
+  heartbeat.set_proven_send_rate(link_pace_.report().proven_rate.sent);
+  heartbeat.set_proven_receive_rate(link_pace_.report().proven_rate.received);
   for (const NodeId node : links.unstable) heartbeat.add_unstable(node.value());
   for (const NodeId node : links.crashing) heartbeat.add_crashing(node.value());
   heartbeat.set_reached(static_cast<std::uint32_t>(links.reached));

@@ -25,6 +25,7 @@
 #include "controller/departed_nodes.h"
 #include "controller/health_check.h"
 #include "controller/links/link.h"
+#include "controller/links/link_pace.h"
 #include "controller/liveness.h"
 #include "controller/raft_handover.h"
 #include "controller/repair/held_bytes.h"
@@ -57,8 +58,13 @@ class Controller {
     health_check_.watch(std::move(disk));
     step_down_ = std::move(step_down);
   }
-  /// Before start(). `links` outlives the controller.
-  void watch_links(const Links& links) { links_ = &links; }
+  /// Before start(). As HealthCheck::watch_processor().
+  void watch_processor(std::function<io::Duration()> used) { health_check_.watch_processor(std::move(used)); }
+  /// Before start(). Both outlive the controller.
+  void watch_links(const Links& links, const LinkMeter& meter) {
+    links_ = &links;
+    link_meter_ = &meter;
+  }
   /// Before start(), on a node with a bucket: how many bytes should leave its disk (eviction.h).
   void watch_excess(std::function<std::uint64_t()> excess_bytes) { excess_bytes_ = std::move(excess_bytes); }
   /// Before start().
@@ -77,7 +83,8 @@ class Controller {
 
  private:
   void follow_own_degradation(const metadata::View& view);
-  io::Duration usual_lateness() const;
+  MachinePace usual_pace() const;
+  metadata::Degradation own_degradation(const metadata::View& view);
   void tick();
   bool is_unreachable(NodeId node) const;
   void send_heartbeats(const metadata::View& view, std::optional<NodeId> leader, metadata::Degradation degradation,
@@ -102,6 +109,8 @@ class Controller {
   FindLeader find_leader_;
   const io::Duration repair_grace_;
   const Links* links_ = nullptr;
+  const LinkMeter* link_meter_ = nullptr;
+  LinkPace link_pace_{self_};
   Liveness liveness_;
   RaftHandover handover_;
   DepartedNodes departed_;
@@ -118,7 +127,7 @@ class Controller {
   io::TimePoint last_tick_;
   TimeKeeper time_;
   HealthCheck health_check_;
-  std::map<NodeId, io::Duration> lateness_;  // HealthCheck::lateness() of the other nodes
+  std::map<NodeId, MachinePace> paces_;  // of the other nodes
   std::function<void(NodeId)> step_down_;
   NodeId asked_to_lead_;
   io::TimePoint asked_at_{};

@@ -1,5 +1,6 @@
 // Decides whether this node is degraded (docs/internals/adr/0022). It checks the free space on its disk, the errors
 // that shards have met, what partition leaders report about the disk's speed, and how late its own timers fire.
+// The link is judged by links/link_pace.h.
 //
 // A node stays degraded for limits::kDegradedPause after the last symptom. A node without partitions may not show
 // whether it is still slow or failing, so that pause doubles each time the symptom comes back. Node loop only.
@@ -27,21 +28,31 @@ struct DiskSigns {
   std::atomic<bool>* fails = nullptr;       ///< set by each DiskWatch
 };
 
+/// What a node gets of its machine, on average over the last second.
+struct MachinePace {
+  io::Duration lateness{0};        ///< of its timers
+  io::Duration processor_time{0};  ///< in a second; zero if that is not known
+};
+
 class HealthCheck {
  public:
   explicit HealthCheck(io::Loop& loop) : loop_(loop) {}
 
   void watch(DiskSigns disk) { disk_ = std::move(disk); }
+  /// `used` tells the processor time of this process so far.
+  void watch_processor(std::function<io::Duration()> used) { used_ = std::move(used); }
+  void note_slow_link() { note_symptom(metadata::Degradation::kLinkSlow); }
   void announce_stop() { stopping_ = true; }
   /// Call once in each limits::kHeartbeatInterval. `version` is the version of the metadata.
-  /// `usual_lateness` is the lateness() of other nodes: load that makes all of them late is no fault of this one.
-  metadata::Degradation evaluate(std::uint64_t version, io::Duration usual_lateness = {});
-  /// How late this node's timers have fired on average in the last second.
-  io::Duration lateness() const { return lateness_; }
+  /// `usual` is the pace() of other nodes: load that makes all of them late is no fault of this one.
+  metadata::Degradation evaluate(std::uint64_t version, MachinePace usual = {});
+  MachinePace pace() const { return pace_; }
 
  private:
   bool is_full();
+  bool is_slower_than(MachinePace usual) const;
   void probe();
+  void measure_processor();
   void note_symptom(metadata::Degradation degradation);
 
   io::Loop& loop_;
@@ -52,9 +63,13 @@ class HealthCheck {
   io::TimePoint degraded_until_{};
   RetryDelay pause_{limits::kDegradedPause, limits::kMaxDegradedPause};
   io::Timer probe_;
-  unsigned late_probes_ = 0;  // in a row
+  bool is_late_ = false;      // the last probe
+  double late_share_ = 0;     // of the recent probes
+  unsigned late_probes_ = 0;  // since late_since_
   io::TimePoint late_since_{};
-  io::Duration lateness_{0};
+  MachinePace pace_;
+  std::function<io::Duration()> used_;
+  std::optional<std::pair<io::TimePoint, io::Duration>> last_used_;
   std::uint64_t version_ = 0;
 };
 

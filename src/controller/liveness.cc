@@ -7,7 +7,7 @@ namespace walrus::controller {
 namespace {
 
 bool is_slowness(metadata::Degradation degradation) {
-  return degradation == metadata::Degradation::kDiskSlow || degradation == metadata::Degradation::kStarved;
+  return degradation == metadata::Degradation::kDiskSlow || metadata::slows_its_traffic(degradation);
 }
 
 /// Of the two ends of a bad link the one with more bad links is at fault. In a tie both are at fault: the clients of

@@ -103,6 +103,7 @@ struct Context {
   Options options;
   std::function<void(QuorumDone)> query_quorum = {};  ///< calls back on `loop`
   std::function<DiskSpace()> disk_space = [] { return DiskSpace(); };
+  std::function<bool()> is_overloaded = [] { return false; };         ///< the shard's writers wait
   std::shared_ptr<Counters> counters = std::make_shared<Counters>();  ///< of the shard; never null
   /// The number of partitions in all fetch sessions of the shard.
   std::shared_ptr<std::size_t> session_partitions = std::make_shared<std::size_t>(0);

@@ -9,6 +9,16 @@
 
 namespace walrus::leader {
 
+namespace {
+
+/// Its sound followers lag, too, since it cannot feed them.
+bool is_slow(const metadata::View& view, NodeId id) {
+  const metadata::NodeInfo* const node = view.find_node(id);
+  return node != nullptr && metadata::slows_its_traffic(node->degradation);
+}
+
+}  // namespace
+
 void report_problems(const PartitionLeader& leader, const metadata::View& view, Problems& problems) {
   using State = PartitionLeader::State;
   const replication::SegmentLeader& replicas = leader.leader_;
@@ -47,6 +57,7 @@ void report_problems(const PartitionLeader& leader, const metadata::View& view, 
                  "The next segment replaces it. The follower's log tells why it failed.");
   }
   if (!leader.context_.metadata.in_contact()) return;  // its followers lag since it is cut off
+  if (is_slow(view, leader.context_.options.self)) return;
   const std::vector<NodeId> holders = replicas.holders();
   for (const NodeId node : replicas.lagging()) {
     if (!view.is_up(node) || std::ranges::count(holders, node) > 0) continue;

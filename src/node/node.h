@@ -143,6 +143,7 @@ class Node {
 
   // Shared with the shards.
   controller::RepairCounters repair_counters_;
+  controller::LinkMeter link_meter_;
   cleaner::SharedState cleaners_;
   std::atomic<bool> replica_behind_ = false;
   std::atomic<bool> disk_fails_ = false;

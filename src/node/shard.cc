@@ -56,6 +56,7 @@ Result<std::unique_ptr<Shard>> Shard::open(Node& node, std::uint32_t number, Env
   node.shards_.shards.at(number) = {.loop = &loop, .service = self.get()};
   self->overload_watch_.emplace(
       OverloadWatch::Parts{loop, self->broker_->admission(), *self->store_, transport, metadata});
+  self->link_sampler_.emplace(controller::LinkSampler::Parts{loop, transport, metadata, node.link_meter_, number});
   self->open_background_work();
   self->open_text_side();
   self->open_kafka_side();
@@ -206,6 +207,7 @@ void Shard::open_kafka_side() {
                                 .options = std::move(options),
                                 .query_quorum = quorum,
                                 .disk_space = disk_space,
+                                .is_overloaded = [this] { return broker_->admission().is_overloaded(); },
                                 .counters = counters_,
                                 .sent_away = node_.sent_away_,
                                 .shards = &node_.kafka_contexts_});

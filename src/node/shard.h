@@ -17,6 +17,7 @@
 #include "controller/deletion/file_deletion.h"
 #include "controller/disk_watch.h"
 #include "controller/failover.h"
+#include "controller/links/link_load.h"
 #include "controller/repair/scrubber.h"
 #include "io/slow_lane.h"
 #include "kafka/partition_states.h"
@@ -85,6 +86,7 @@ class Shard {
   std::unique_ptr<storage::ShardStore> store_;
   std::optional<broker::Broker> broker_;
   std::optional<OverloadWatch> overload_watch_;
+  std::optional<controller::LinkSampler> link_sampler_;
   std::optional<controller::Failover> failover_;
   std::optional<controller::Repair> repair_;
   std::optional<controller::Scrubber> scrubber_;

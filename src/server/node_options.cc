@@ -5,6 +5,7 @@
 #include <fcntl.h>
 
 #include "server/wal_directory.h"
+#include "stats/process.h"
 #include "storage/shard_store.h"
 
 namespace walrus::server {
@@ -52,7 +53,8 @@ node::Options node_options(const Config& config, io::Disk& disk, const Uuid& dis
           .restart_wait = config.restart_wait,
           .scrub_interval = config.scrub_interval,
           .cleaner_map_bytes = config.cleaner_map_bytes,
-          .evict_above_percent = config.evict_above_percent};
+          .evict_above_percent = config.evict_above_percent,
+          .processor_time = stats::processor_time};
 }
 
 metadata::MetadataServiceOptions metadata_options(const Config& config, const std::string& peer_address,

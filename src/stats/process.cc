@@ -2,6 +2,7 @@
 
 #include <sys/resource.h>
 
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <system_error>
@@ -9,13 +10,14 @@
 
 namespace walrus::stats {
 
+std::chrono::nanoseconds processor_time() {
+  timespec time{};
+  ::clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &time);
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
+
 ProcessFigures process_figures() {
-  ProcessFigures figures;
-  if (rusage usage{}; ::getrusage(RUSAGE_SELF, &usage) == 0) {
-    for (const timeval& time : {usage.ru_utime, usage.ru_stime}) {
-      figures.cpu_seconds += static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
-    }
-  }
+  ProcessFigures figures{.cpu_seconds = std::chrono::duration<double>(processor_time()).count()};
   if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) figures.max_files = files.rlim_cur;
   std::ifstream("/proc/self/statm") >> figures.virtual_bytes >> figures.resident_bytes;
   const auto page_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));

@@ -1,6 +1,7 @@
 // What the kernel tells about this process. Any thread.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 
 namespace walrus::stats {
@@ -12,6 +13,8 @@ struct ProcessFigures {
   std::uint64_t max_files = 0;
 };
 
+/// Of all threads so far.
+std::chrono::nanoseconds processor_time();
 /// Figures that cannot be read are 0.
 ProcessFigures process_figures();
 /// Takes time in proportion to the number of open files.

@@ -3,12 +3,14 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <list>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "metadata/state/nodes/health.h"
 #include "tests/sim/text_client.h"
+#include "tests/sim/workloads/pipelined_producer.h"
 
 namespace walrus::sim {
 namespace {
@@ -117,6 +119,28 @@ TEST_P(DegradedNode, WithASlowProcessor) {
   }
   EXPECT_FALSE(leads(victim_));
   EXPECT_EQ(trouble_of(victim_), Degradation::kStarved);
+}
+
+TEST_P(DegradedNode, WithASlowLink) {
+  ASSERT_EQ(ask(cluster_, NodeId(1), "REGISTER bulk partitions=3"), "OK");
+  cluster_.network().set_bandwidth(2'000'000);
+  std::list<PipelinedProducer> producers;
+  for (const std::uint32_t partition : {0, 1, 2}) {
+    const PipelinedProducer::Options options{.id = std::to_string(partition),
+                                             .topic = "bulk",
+                                             .partition = partition,
+                                             .record_bytes = 16'000,
+                                             .in_flight = 5};
+    producers.emplace_back(cluster_, options, [](const PipelinedProducer::Acknowledged&) {});
+  }
+  write_for(3s);
+  EXPECT_EQ(trouble_of(victim_), Degradation::kNone);
+  cluster_.network().set_bandwidth(victim_, 200'000);
+  write_for(4s);
+  EXPECT_FALSE(leads(victim_));
+  EXPECT_EQ(trouble_of(victim_), Degradation::kLinkSlow);
+  EXPECT_EQ(trouble_of(neighbour_), Degradation::kNone);
+  for (const NodeId node : cluster_.ids()) cluster_.network().set_bandwidth(node, 0);
 }
 
 TEST_P(DegradedNode, ThatHearsNoOther) {

@@ -102,8 +102,8 @@ std::optional<UpsertNode> MetadataCore::last_known_self() {
   return last;
 }
 
-/// The first leader of a new cluster proposes its own registration, the level and the cluster's id together. The id comes
-/// last, since the first view is published with it: no client finds a new cluster at a lower level.
+/// The first leader of a new cluster proposes its own registration, the level and the cluster's id together. The id
+/// comes last, since the first view is published with it: no client finds a new cluster at a lower level.
 void MetadataCore::make_cluster() {
   if (!member_->leads() || !member_->ready() || making_cluster_ || !state_.view()->cluster_id().is_nil()) return;
   making_cluster_ = true;

@@ -87,6 +87,26 @@ TEST(Liveness, BelievesSlownessOfAMinorityAlone) {
   EXPECT_EQ(is_degraded({{1, slow}, {2, slow}, {3, slow}, {4, {.degradation = Degradation::kDiskFull}}}), Numbers{4});
 }
 
+TEST(HealthCheck, FindsTheSmallerProcessorQuotaAmongNodesThatAreAllLate) {
+  for (const auto& [quota, expected] : {std::pair(10ms, Degradation::kNone), {2ms, Degradation::kStarved}}) {
+    io::SimWorld world(1);
+    io::SimLoop& loop = world.make_loop("node");
+    io::Duration used{0};
+    HealthCheck check(loop);
+    check.watch_processor([&] { return used; });
+    Degradation found{};
+    for (int period = 0; period < 25; ++period) {
+      found = check.evaluate(1, {.lateness = 80ms, .processor_time = 150ms});
+      loop.pause();
+      world.run_for(100ms - quota);
+      loop.resume();
+      world.run_for(quota);
+      used += quota;
+    }
+    EXPECT_EQ(found, expected);
+  }
+}
+
 TEST(HealthCheck, TakesOneLongPauseForNoTroubleAndAFullDiskForSomeTime) {
   io::SimWorld world(1);
   io::SimLoop& loop = world.make_loop("node");

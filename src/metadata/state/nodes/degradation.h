@@ -18,8 +18,9 @@ enum class Degradation : std::uint8_t {
   kCutOff = 5,       ///< it and another node do not hear each other, while the Raft leader hears both
   kDiskFailing = 6,  ///< writes or syncs give errors
   kUnstable = 7,     ///< it, or its links, have failed repeatedly
+  kLinkSlow = 8,     ///< its link is full at a rate that those of other nodes far exceed
 };
-/// From this metadata level on kUnstable exists, and a failover avoids the leader that has failed.
+/// From this metadata level on kUnstable and kLinkSlow exist, and a failover avoids the leader that has failed.
 inline constexpr std::uint32_t kUnstableLevel = 12;
 /// From this metadata level on kDiskFailing exists, and the metadata does not grow on full disks (full_disks.h).
 inline constexpr std::uint32_t kDiskLevel = 10;
@@ -28,8 +29,13 @@ inline constexpr std::uint32_t kDegradationLevel = 3;
 
 /// The last value that the nodes of a cluster at this level know.
 constexpr Degradation last_degradation(std::uint32_t level) {
-  if (level >= kUnstableLevel) return Degradation::kUnstable;
+  if (level >= kUnstableLevel) return Degradation::kLinkSlow;
   return level >= kDiskLevel ? Degradation::kDiskFailing : Degradation::kCutOff;
+}
+
+/// All that passes through the node is slow, and not only what it stores.
+constexpr bool slows_its_traffic(Degradation degradation) {
+  return degradation == Degradation::kStarved || degradation == Degradation::kLinkSlow;
 }
 
 /// Human-readable; empty for kNone.
@@ -51,6 +57,8 @@ constexpr std::string_view reason_of(Degradation degradation) {
       return "disk failing";
     case Degradation::kUnstable:
       return "keeps failing";
+    case Degradation::kLinkSlow:
+      return "link too slow";
   }
   return {};
 }
