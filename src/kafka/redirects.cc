@@ -7,6 +7,11 @@
 
 namespace walrus::kafka {
 
+void end_connection_if_link_is_slow(const Context& context, const Caller& caller, const metadata::View& view) {
+  const metadata::NodeInfo* const self = view.find_node(context.self);
+  if (self != nullptr && self->degradation == metadata::Degradation::kLinkSlow) caller.stay->is_over = true;
+}
+
 bool has_better_leader(const Context& context, const Caller& caller, const metadata::View& view,
                        const metadata::PartitionInfo& partition) {
   const metadata::NodeInfo* const leader = view.find_node(partition.last().leader);

@@ -1,4 +1,5 @@
-// Sends Kafka clients away from a node whose links are bad. Other nodes forward requests instead. Loop thread only.
+// Sends Kafka clients away from a node whose links are bad, or that is slow. Other nodes forward requests instead.
+// Loop thread only.
 #pragma once
 
 #include <string_view>
@@ -9,9 +10,22 @@
 
 namespace walrus::kafka {
 
-inline bool has_bad_links(const Context& context, const metadata::View& view) {
-  return metadata::has_bad_links(view, context.self);
+/// A client whose requests are forwarded does not ask for the leader again for minutes, and would stay behind this
+/// node's bad link or slow processor.
+inline bool redirects_to_leaders(const Context& context, const metadata::View& view) {
+  const metadata::NodeInfo* const self = view.find_node(context.self);
+  if (self == nullptr || self->serves()) return false;
+  return metadata::has_bad_links(view, context.self) || metadata::slows_its_traffic(self->degradation);
 }
+
+/// An overloaded node has no capacity to spare for forwarding. Only for idempotent batches: their producers retry, and
+/// keep the order. A leader that rotates would be gone again soon.
+inline bool is_too_busy_to_forward(const Context& context, const metadata::PartitionInfo& partition) {
+  return partition.last().leader != context.self && !partition.topic->rotates_leader && context.is_overloaded();
+}
+
+/// After a redirect. The client's further requests may need many seconds on a slow link, only to be refused as well.
+void end_connection_if_link_is_slow(const Context& context, const Caller& caller, const metadata::View& view);
 
 /// The client can reach the partition's leader, and that node is not degraded.
 bool has_better_leader(const Context& context, const Caller& caller, const metadata::View& view,

@@ -257,7 +257,7 @@ io::Flow<> ShareRequest::acquire(Key key, std::size_t parts, bool busy) {
   const FoundPartition partition = find(key);
   if (!partition) co_return fail_fetch(key, partition.error);
   if (const metadata::ViewPtr view = context_.metadata.view();
-      has_bad_links(context_, *view) && has_better_leader(context_, caller_, *view, *partition)) {
+      redirects_to_leaders(context_, *view) && has_better_leader(context_, caller_, *view, *partition)) {
     co_return fail_fetch(key, KafkaError::kNotLeaderOrFollower);
   }
   if (!co_await open_queue(key, *partition)) co_return;

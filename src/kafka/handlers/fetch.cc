@@ -113,7 +113,7 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
     reads_.reserve(count);
     readings_.reserve(count);
     const metadata::ViewPtr view = context_.metadata.view();
-    const bool redirects = has_bad_links(context_, *view);
+    const bool redirects = redirects_to_leaders(context_, *view);
     const auto add = [&](const FoundTopic& topic, const FetchRequest::Partition& partition_request,
                          auto& partition_response) {
       const std::size_t position = partition_count_++;

@@ -319,7 +319,7 @@ void handle_produce(const Context& context, const Caller& caller, const ProduceR
   const KafkaError error = request_error(context, caller, request, responder.version());
   const bool by_id = responder.version() >= ProduceRequest::kByIdSince;
   const std::int64_t now_ms = context.loop.wall_ms();
-  const bool redirects = request.acks != 0 && has_bad_links(context, *view);
+  const bool redirects = request.acks != 0 && redirects_to_leaders(context, *view);
   const auto pending = std::make_shared<PendingProduce>(context, caller, request, std::move(responder));
   const auto add = [&](const FoundTopic& topic, const ProduceRequest::Partition& partition_request,
                        auto& partition_response, const ProduceRequest::Topic& topic_request) {
@@ -330,7 +330,10 @@ void handle_produce(const Context& context, const Caller& caller, const ProduceR
     const bool of_request = error != KafkaError::kNone && (partition || error != KafkaError::kInvalidRequiredAcks);
     if (of_request) return pending->refuse_part(slot, error);
     if (!partition) return pending->refuse_part(slot, partition.error, topic.message);
-    if (redirects && has_better_leader(context, caller, *view, *partition)) {
+    const bool is_unwelcome =
+        redirects || (slot.idempotent && request.acks != 0 && is_too_busy_to_forward(context, *partition));
+    if (is_unwelcome && has_better_leader(context, caller, *view, *partition)) {
+      end_connection_if_link_is_slow(context, caller, *view);
       return pending->refuse_part(slot, KafkaError::kNotLeaderOrFollower);
     }
     if (const std::size_t max_bytes = admin::max_message_bytes(partition->topic->options); records.size() > max_bytes) {

@@ -4,6 +4,7 @@
 #include "kafka/handlers/groups.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/redirects.h"
+#include "metadata/contact.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 #include "producers/kafka_producer_ids.h"
 #include "transactions/coordinator.h"
@@ -75,7 +76,7 @@ void respond_with(const auto& result, Response response, Responder& responder,
 KafkaError coordinator_request_error(const Context& context, const Caller& caller, std::string_view transactional_id) {
   const KafkaError error = transactional_id_error(context, caller, transactional_id);
   const metadata::ViewPtr view = context.metadata.view();
-  if (error != KafkaError::kNone || !has_bad_links(context, *view)) return error;
+  if (error != KafkaError::kNone || !metadata::has_bad_links(*view, context.self)) return error;
   return transaction_coordinator(*view, transactional_id) == context.self ? error : KafkaError::kNotCoordinator;
 }
 

@@ -21,7 +21,7 @@ namespace walrus::kafka {
 
 class KafkaTest : public broker::BrokerTest {
  protected:
-  KafkaTest() : BrokerTest(1) { settle(); }
+  explicit KafkaTest(std::size_t nodes = 1) : BrokerTest(nodes) { settle(); }
 
   /// The bytes of the response once everything has settled, or "closed: …".
   std::string_view send(std::int16_t key, std::int16_t version, std::string_view body) {
