@@ -168,7 +168,7 @@ void MetadataCore::follow_changes() {
   make_cluster();
   follow_node_table();
   announce_self();
-  raise_level();
+  raise_level(state_.view()->common_level());
 }
 
 Status MetadataCore::accept_proposal(std::string command, ProposeDone& done) {

@@ -98,8 +98,7 @@ class MetadataCore final : public MetadataService, public raft::StateMachine, pu
   void propose_self();
   void propose_listener();
   void follow_node_table();
-  void raise_level();
-  void propose_level(std::uint32_t level);
+  void raise_level(std::uint32_t of_nodes);
   bool is_responsive(RaftId member) const;
   bool caught_up(RaftId member) const;
   void watch_leader();

@@ -108,7 +108,7 @@ void MetadataCore::make_cluster() {
   if (!member_->leads() || !member_->ready() || making_cluster_ || !state_.view()->cluster_id().is_nil()) return;
   making_cluster_ = true;
   propose_self();
-  if (options_.known_level > state_.view()->level()) propose_level(options_.known_level);
+  raise_level(options_.known_level);
   Command init;
   init.mutable_init_cluster()->set_cluster_id(
       uuid_bytes(options_.cluster_id.value_or(Uuid(loop_.random(), loop_.random()))));
@@ -118,9 +118,8 @@ void MetadataCore::make_cluster() {
 /// Keeps this node's entry in the node table up to date: its addresses, its level and its settings.
 void MetadataCore::announce_self() {
   if (joining_ && member_->leads()) end_joining();  // it has moved, and there is no other leader to tell
-  if (!member_->ready() || proposing_self_ || joining_) return;
   const ViewPtr view = feed_.view();
-  if (view->cluster_id().is_nil()) return;
+  if (!member_->ready() || proposing_self_ || joining_ || view->cluster_id().is_nil()) return;
   const NodeInfo* self = view->find_node(options_.node_id);
   if (self != nullptr && self->peer_address == options_.peer_address &&
       self->client_address == options_.client_address && self->level == options_.known_level) {
@@ -172,20 +171,15 @@ void MetadataCore::follow_node_table() {
   }
 }
 
-void MetadataCore::raise_level() {
-  if (!member_->leads() || !member_->ready() || raising_level_) return;
-  // This node may run an older program than before, and not have registered its level yet.
-  const std::uint32_t common = std::min(state_.view()->common_level(), options_.known_level);
-  if (common <= state_.view()->level()) return;
+/// This node may run an older program than before, and not have registered its level yet.
+void MetadataCore::raise_level(std::uint32_t of_nodes) {
+  const std::uint32_t common = std::min(of_nodes, options_.known_level);
+  if (!member_->leads() || !member_->ready() || raising_level_ || common <= state_.view()->level()) return;
+  raising_level_ = true;
   code_probe<"the level of the metadata rises while there are partitions">(state_.view()->partition_count() > 0);
   log::info("metadata: raising the level to {}, which all nodes support", common);
-  propose_level(common);
-}
-
-void MetadataCore::propose_level(std::uint32_t level) {
-  raising_level_ = true;
   Command command;
-  command.mutable_raise_level()->set_level(level);
+  command.mutable_raise_level()->set_level(common);
   proposer_->propose_before_ready(command, [this](const Result<Applied>&) { raising_level_ = false; });
 }
 
