@@ -181,6 +181,7 @@ class LaterStage final : public Admission::Sender {
     ++backlog;
     on_turn();
   }
+  void set_rate(std::uint64_t bytes_per_second) { resource_.bytes_per_second = bytes_per_second; }
   static constexpr std::uint64_t kBytes = 50'000;
   std::size_t backlog = 0;
 
@@ -239,6 +240,30 @@ TEST(Admission, GivesUpAStageWithABacklogOnlyIfAnotherIsTwiceAsFast) {
     EXPECT_EQ(scene.admission.has_given_up(of_slow), rate < 5'000'000) << rate;
     EXPECT_EQ(slow.backlog < 50, rate > 5'000'000) << rate;
   }
+}
+
+TEST(Admission, WaitsForAStageAgainThatKeepsPaceButCannotCatchUp) {
+  Resource quorum{.bytes_per_second = 10'000'000};
+  Scene scene;
+  Admission of_slow(scene.admission.loop(), kOptions);
+  Admission of_fast(scene.admission.loop(), kOptions);
+  scene.admission.add_stage(of_slow);
+  scene.admission.add_stage(of_fast);
+  LaterStage slow(of_slow, {.bytes_per_second = 2'000'000});
+  LaterStage fast(of_fast, quorum);
+  scene.add(20, quorum, LaterStage::kBytes);
+  for (Client& client : scene.clients) {
+    client.on_admitted = [&] {
+      slow.push();
+      fast.push();
+    };
+  }
+  scene.world.run_for(5s);
+  ASSERT_TRUE(scene.admission.has_given_up(of_slow));
+  slow.set_rate(9'000'000);
+  scene.world.run_for(20s);
+  EXPECT_FALSE(scene.admission.has_given_up(of_slow));
+  EXPECT_LT(slow.backlog, 50u);
 }
 
 /// Has ever more to send, and asks for all of it.
