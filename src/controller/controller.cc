@@ -48,6 +48,19 @@ std::vector<NodeId> nodes_in(const auto& numbers) {
   return nodes;
 }
 
+PaceReport pace_report_in(const peer::Heartbeat& heartbeat) {
+  return {.queued_for = nodes_in(heartbeat.queued_for()),
+          .proven_rate = {heartbeat.proven_send_rate(), heartbeat.proven_receive_rate()},
+          .is_late = heartbeat.shard_is_late()};
+}
+
+void write_pace_report(const PaceReport& report, peer::Heartbeat& heartbeat) {
+  for (const NodeId node : report.queued_for) heartbeat.add_queued_for(node.value());
+  heartbeat.set_proven_send_rate(report.proven_rate.sent);
+  heartbeat.set_proven_receive_rate(report.proven_rate.received);
+  heartbeat.set_shard_is_late(report.is_late);
+}
+
 LinkReport report_of(const Links& links, io::TimePoint now) {
   LinkReport report;
   for (const auto& [peer, link] : links) {
@@ -109,9 +122,7 @@ bool Controller::handle(NodeId from, const io::Message& message) {
   if (is_unreachable(from)) return true;
   paces_[from] = {std::chrono::milliseconds(heartbeat->lateness_ms()),
                   std::chrono::milliseconds(heartbeat->processor_ms())};
-  link_pace_.heard(
-      from, {nodes_in(heartbeat->queued_for()), {heartbeat->proven_send_rate(), heartbeat->proven_receive_rate()}},
-      loop_.now());
+  link_pace_.heard(from, pace_report_in(*heartbeat), loop_.now());
   liveness_.heard(from, loop_.now(), known_degradation(heartbeat->trouble()), nodes_in(heartbeat->unheard()),
                   {nodes_in(heartbeat->unstable()), nodes_in(heartbeat->crashing()), heartbeat->reached()});
   return true;
@@ -191,9 +202,7 @@ void Controller::send_heartbeats(const metadata::View& view, std::optional<NodeI
   const MachinePace pace = health_check_.pace();
   heartbeat.set_lateness_ms(static_cast<std::uint32_t>(pace.lateness / std::chrono::milliseconds(1)));
   heartbeat.set_processor_ms(static_cast<std::uint32_t>(pace.processor_time / std::chrono::milliseconds(1)));
-  for (const NodeId node : link_pace_.report().queued_for) heartbeat.add_queued_for(node.value());
-  heartbeat.set_proven_send_rate(link_pace_.report().proven_rate.sent);
-  heartbeat.set_proven_receive_rate(link_pace_.report().proven_rate.received);
+  write_pace_report(link_pace_.report(), heartbeat);
   for (const NodeId node : links.unstable) heartbeat.add_unstable(node.value());
   for (const NodeId node : links.crashing) heartbeat.add_crashing(node.value());
   heartbeat.set_reached(static_cast<std::uint32_t>(links.reached));

@@ -181,7 +181,7 @@ void Node::start() {
       {.space = [this] { return volume().available(); }, .lags = options_.leader.disk_lags, .fails = &disk_fails_},
       [this](NodeId to) { metadata_->step_down(to); });
   controller_->watch_processor(options_.processor_time);
-  controller_->watch_links(links_->all(), link_meter_);
+  controller_->watch_links(links_->all(), *link_meter_);
   controller_->start();
   disk_report_.start(report_disk_use(loop_, metadata_->client(), volume(), id()));
   scrub_->start(has_lost || recovery_.has_short_segment || repair_counters_.damage_found > 0);

@@ -143,7 +143,7 @@ class Node {
 
   // Shared with the shards.
   controller::RepairCounters repair_counters_;
-  controller::LinkMeter link_meter_;
+  const std::shared_ptr<controller::LinkMeter> link_meter_ = std::make_shared<controller::LinkMeter>();
   cleaner::SharedState cleaners_;
   std::atomic<bool> replica_behind_ = false;
   std::atomic<bool> disk_fails_ = false;

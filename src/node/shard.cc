@@ -56,7 +56,7 @@ Result<std::unique_ptr<Shard>> Shard::open(Node& node, std::uint32_t number, Env
   node.shards_.shards.at(number) = {.loop = &loop, .service = self.get()};
   self->overload_watch_.emplace(
       OverloadWatch::Parts{loop, self->broker_->admission(), *self->store_, transport, metadata});
-  self->link_sampler_.emplace(controller::LinkSampler::Parts{loop, transport, metadata, node.link_meter_, number});
+  self->measure_link();
   self->open_background_work();
   self->open_text_side();
   self->open_kafka_side();
@@ -75,6 +75,14 @@ Result<std::unique_ptr<Shard>> Shard::open(Node& node, std::uint32_t number, Env
   self->file_deletion_->start();
   self->cleaner_->start();
   return self;
+}
+
+void Shard::measure_link() {
+  const auto tell_node = [this](controller::LinkLoad load) {
+    node_.loop_.post([meter = node_.link_meter_, shard = number_, load = std::move(load)] { meter->set(shard, load); });
+  };
+  link_sampler_.emplace(
+      controller::LinkSampler::Parts{environment_.loop, environment_.transport, environment_.metadata, tell_node});
 }
 
 void Shard::open_background_work() {

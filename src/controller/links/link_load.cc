@@ -24,13 +24,7 @@ bool note(double& share, bool is_so) {
 
 }  // namespace
 
-void LinkMeter::set(std::size_t shard, LinkLoad load) {
-  const std::scoped_lock lock(mutex_);
-  shards_[shard] = std::move(load);
-}
-
 LinkLoad LinkMeter::sum() const {
-  const std::scoped_lock lock(mutex_);
   LinkLoad all;
   for (const LinkLoad& load : std::views::values(shards_)) {
     all.traffic = all.traffic + load.traffic;
@@ -42,7 +36,7 @@ LinkLoad LinkMeter::sum() const {
   return all;
 }
 
-LinkSampler::LinkSampler(Parts parts) : parts_(parts) { sample_after(kIdleInterval); }
+LinkSampler::LinkSampler(Parts parts) : parts_(std::move(parts)) { sample_after(kIdleInterval); }
 
 void LinkSampler::sample_after(io::Duration interval) {
   timer_ = parts_.loop.after(interval, [this, due = parts_.loop.now() + interval] { sample(parts_.loop.now() - due); });
@@ -57,7 +51,7 @@ void LinkSampler::sample(io::Duration lateness) {
   const io::LinkBytes moved = load.traffic.with_nodes - std::exchange(moved_, load.traffic.with_nodes);
   const bool is_idle = moved.sent + moved.received < kIdleBytes && load.queued_for.empty();
   sample_after(is_idle ? io::Duration(kIdleInterval) : io::kLinkQueueDelay);
-  parts_.meter.set(parts_.shard, std::move(load));
+  parts_.on_sample(std::move(load));
 }
 
 }  // namespace walrus::controller

@@ -1,8 +1,9 @@
 // Measures how a node's shards load its link: the bytes that they move, and the nodes for which their messages queue.
 #pragma once
 
+#include <functional>
 #include <map>
-#include <mutex>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
@@ -18,18 +19,17 @@ struct LinkLoad {
   bool is_late = false;
 };
 
-/// The sum of a node's shards. Any thread.
+/// The last load of each shard. Node loop only.
 class LinkMeter {
  public:
-  void set(std::size_t shard, LinkLoad load);
+  void set(std::size_t shard, LinkLoad load) { shards_[shard] = std::move(load); }
   LinkLoad sum() const;
 
  private:
-  mutable std::mutex mutex_;
   std::map<std::size_t, LinkLoad> shards_;
 };
 
-/// Keeps one shard's part of the meter current. Loop thread of the shard.
+/// Measures one shard's load several times a second. Loop thread of the shard.
 class LinkSampler {
  public:
   /// The references outlive the sampler.
@@ -37,8 +37,7 @@ class LinkSampler {
     io::Loop& loop;
     io::Transport& transport;
     metadata::MetadataClient& metadata;
-    LinkMeter& meter;
-    std::size_t shard;
+    std::function<void(LinkLoad)> on_sample;
   };
   explicit LinkSampler(Parts parts);
   LinkSampler(const LinkSampler&) = delete;

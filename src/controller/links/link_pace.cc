@@ -19,8 +19,12 @@ constexpr std::ptrdiff_t kFewestQueues = 2;
 }  // namespace
 
 bool LinkPace::evaluate(const LinkLoad& load, io::TimePoint now) {
-  std::erase_if(others_, [&](const auto& other) { return now - other.second.at > limits::kPeerSilenceLimit; });
+  std::erase_if(others_, [&](const auto& other) { return now - other.second.at > limits::kSuspectAfter; });
+  own_.is_late = load.is_late;
   own_.queued_for = load.queued_for;
+  // A node that is frozen or too busy to read has a queue on any link.
+  std::erase_if(own_.queued_for,
+                [this](NodeId node) { return !others_.contains(node) || others_.at(node).report.is_late; });
   counts_.push_back({load.traffic, now});
   while (counts_.size() > 2 && now - counts_[1].at >= kRateInterval) counts_.pop_front();
   if (now - counts_.front().at < kRateInterval) return false;
@@ -29,7 +33,7 @@ bool LinkPace::evaluate(const LinkLoad& load, io::TimePoint now) {
     return other.report.queued_for.size() == 1 && other.report.queued_for.front() == self_;
   };
   const auto senders_that_wait = std::ranges::count_if(std::views::values(others_), queues_only_for_this);
-  const bool sends_slowly = is_slow(&io::LinkBytes::sent, std::ssize(load.queued_for) >= kFewestQueues);
+  const bool sends_slowly = is_slow(&io::LinkBytes::sent, std::ssize(own_.queued_for) >= kFewestQueues);
   const bool receives_slowly = is_slow(&io::LinkBytes::received, senders_that_wait >= kFewestQueues);
   if (load.is_late || !(sends_slowly || receives_slowly)) {
     slow_since_.reset();

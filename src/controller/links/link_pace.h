@@ -23,6 +23,7 @@ namespace walrus::controller {
 struct PaceReport {
   std::vector<NodeId> queued_for = {};
   io::LinkBytes proven_rate = {};  ///< the most in a second, with other nodes, since that direction was last full
+  bool is_late = false;            ///< as in LinkLoad
 };
 
 class LinkPace {

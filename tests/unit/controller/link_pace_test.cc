@@ -84,6 +84,8 @@ TEST_F(ThreeLinks, AFullProcessorIsNoSlowLink) {
   Load busy = full(3, 100);
   busy.is_late = true;
   EXPECT_EQ(run({kFast, kFast, busy}), Numbers());
+  const Load reads_slowly{.is_late = true};
+  EXPECT_EQ(run({reads_slowly, reads_slowly, full(3, 100)}), Numbers());
 }
 
 }  // namespace
