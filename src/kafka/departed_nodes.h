@@ -17,6 +17,8 @@ class DepartedNodes {
  public:
   /// librdkafka asks about once a second while a leader is down.
   static constexpr std::chrono::seconds kListedFor{3};
+  /// librdkafka's default of reconnect.backoff.max.ms.
+  static constexpr std::chrono::seconds kLongestReconnectPause{10};
 
   /// The references must outlive the object.
   DepartedNodes(io::Loop& loop, metadata::MetadataClient& metadata);
@@ -24,10 +26,13 @@ class DepartedNodes {
   DepartedNodes& operator=(const DepartedNodes&) = delete;
 
   bool contains(NodeId node) const;
+  /// Clients that have failed to reach the node may still be waiting to try again.
+  bool has_just_returned(NodeId node) const;
 
  private:
   io::Loop& loop_;
   std::map<NodeId, io::TimePoint> listed_until_;
+  std::map<NodeId, io::TimePoint> returned_at_;
   metadata::MetadataClient::Subscription subscription_;
 };
 

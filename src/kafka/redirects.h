@@ -21,7 +21,9 @@ inline bool redirects_to_leaders(const Context& context, const metadata::View& v
 /// An overloaded node has no capacity to spare for forwarding. Only for idempotent batches: their producers retry, and
 /// keep the order. A leader that rotates would be gone again soon.
 inline bool is_too_busy_to_forward(const Context& context, const metadata::PartitionInfo& partition) {
-  return partition.last().leader != context.self && !partition.topic->rotates_leader && context.is_overloaded();
+  const NodeId leader = partition.last().leader;
+  return leader != context.self && !partition.topic->rotates_leader && context.is_overloaded() &&
+         !context.departed_nodes->has_just_returned(leader);
 }
 
 /// After a redirect. The client's further requests may need many seconds on a slow link, only to be refused as well.

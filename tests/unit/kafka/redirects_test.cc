@@ -73,5 +73,14 @@ TEST_F(KafkaRedirects, OfAnOverloadedNodeGoOnlyToIdempotentProducers) {
   EXPECT_EQ(produce_for(2, true), KafkaError::kNone);
 }
 
+TEST_F(KafkaRedirects, OfAnOverloadedNodeWaitUntilClientsReconnectToANodeThatIsBack) {
+  context_.is_overloaded = [] { return true; };
+  for (const auto state : {metadata::NodeState::kDown, metadata::NodeState::kUp}) set_state(2, state);
+  settle();
+  EXPECT_EQ(produce_for(2, true), KafkaError::kNone);
+  world_.run_for(DepartedNodes::kLongestReconnectPause);
+  EXPECT_EQ(produce_for(2, true), KafkaError::kNotLeaderOrFollower);
+}
+
 }  // namespace
 }  // namespace walrus::kafka
