@@ -124,7 +124,7 @@ Verdict judge(const Survey& survey) {
       findings.push_back(other_cluster(answer.facts, *newest));
       continue;
     }
-    check_node(answer.facts, cut_off.contains(answer.facts.id) && is_left_out(answer.facts, *newest), findings);
+    check_node(answer.facts, is_left_out(answer.facts, *newest), cut_off.contains(answer.facts.id), findings);
     check_clock(answer, survey.caller, findings);
     versions.insert(answer.facts.version);
   }

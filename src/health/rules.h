@@ -16,8 +16,8 @@ namespace walrus::health {
 
 using Findings = std::vector<Finding>;
 
-/// Adds what is wrong with the node itself. `is_cut_off`: it has no Raft leader, while other nodes have one.
-void check_node(const NodeFacts& node, bool is_cut_off, Findings& findings);
+/// Adds what is wrong with the node itself. `is_left_out`: nodes that have a Raft leader take it for down.
+void check_node(const NodeFacts& node, bool is_left_out, bool has_broken_link, Findings& findings);
 /// Adds what is wrong with the cluster, as this node sees it. The nodes in `cut_off` run, whatever it says of them.
 void check_cluster(const NodeFacts& node, const std::set<NodeId>& cut_off, Findings& findings);
 /// Adds what is wrong with the links of these nodes. Returns the nodes that run, and are at an end of a broken link.

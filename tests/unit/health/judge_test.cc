@@ -78,6 +78,14 @@ TEST(Judge, NamesALinkOnlyIfBothOfItsNodesRun) {
   EXPECT_TRUE(judge({.answers = {first, second}}).findings[0].text.starts_with("node 1 and node 2 cannot connect"));
 }
 
+TEST(Judge, DoesNotBelieveThePartitionsOfANodeThatHasPausedRaft) {
+  const auto first = answer_with(R"({"nodes": [{"node_id": 1}, {"node_id": 2, "up": false}, {"node_id": 3}]})");
+  const auto second = answer_with(R"({"node_id": 2, "metadata_version": 6, "problems": [
+    {"kind": "unwritable", "text": "its disk fails", "advice": "Wait."},
+    {"kind": "raft_suspended", "text": "its disk is late", "advice": "Wait."}]})");
+  EXPECT_EQ(kinds_in({.answers = {first, second}}), "raft_suspended node_down");
+}
+
 TEST(Judge, FindsWhatIsWrongWithALink) {
   expect_kinds({
       {R"({"links": [{"node_id": 2, "state": "up"}]})", ""},
