@@ -19,12 +19,17 @@ constexpr auto kLateTimer = std::chrono::milliseconds(5);
 /// A disk without a queue completes a write sooner.
 constexpr auto kQueuedWrite = std::chrono::milliseconds(20);
 constexpr double kFullShare = 0.25;
+/// Writers that wait for their responses let a long queue end now and then. The overload goes on.
+constexpr auto kLongestBreak = std::chrono::seconds(2);
 
 }  // namespace
 
 OverloadWatch::OverloadWatch(Parts parts) : parts_(parts) {
   parts_.admission.on_queue([this] {
-    full_ = {};
+    if (!overloaded_at_ || parts_.loop.now() - *overloaded_at_ > kLongestBreak) {
+      full_ = {};
+      overloaded_since_ = parts_.loop.now();
+    }
     sample_later();
   });
 }
@@ -50,14 +55,14 @@ void OverloadWatch::sample(io::Duration lateness) {
   const auto has_queue = [this](NodeId node) { return parts_.transport.has_queue(node); };
   note(full_.processor, is_late);
   const io::TimePoint now = parts_.loop.now();
+  if (parts_.admission.is_overloaded()) overloaded_at_ = now;
   const bool log_has_queue = now - parts_.store.writing_since().value_or(now) >= kQueuedWrite;
   note(full_.disk, !is_late && (log_has_queue || parts_.store.awaits_segment_writes()));
   note(full_.network, !is_late && std::ranges::any_of(std::views::keys(view->nodes()), has_queue));
 }
 
 void OverloadWatch::report(Problems& problems) const {
-  const auto since = parts_.admission.queue_since();
-  if (!since || parts_.loop.now() - *since < kProblemAfter) return;
+  if (!parts_.admission.queue_since() || parts_.loop.now() - overloaded_since_ < kProblemAfter) return;
   std::pair<std::string, std::string> told{"other nodes", "look at those nodes' disks, processors and links"};
   const double fullest = std::max({full_.processor, full_.disk, full_.network, kFullShare});
   if (fullest == full_.network) told = {"its links to other nodes", "give the nodes more bandwidth"};

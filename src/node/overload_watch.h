@@ -2,6 +2,8 @@
 // It samples the resources only while the shard's admission has a queue. Loop thread of the shard.
 #pragma once
 
+#include <optional>
+
 #include "base/problems.h"
 #include "io/admission.h"
 #include "io/transport.h"
@@ -40,6 +42,8 @@ class OverloadWatch {
 
   const Parts parts_;
   Shares full_;
+  io::TimePoint overloaded_since_{};
+  std::optional<io::TimePoint> overloaded_at_;  // the last sample during a long queue
   io::Timer timer_;
 };
 
