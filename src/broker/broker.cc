@@ -69,7 +69,7 @@ Broker::Broker(io::Loop& loop, storage::ShardStore& store, metadata::MetadataCli
       leader_client_(leaders_, transport, metadata, options.self),
       partition_reader_(loop, directory),
       tails_(queue_context()),
-      peer_service_(leaders_, replicas_, reader_, producers_, metadata, state_texts_, admission_),
+      peer_service_(leaders_, replicas_, reader_, producers_, metadata, state_texts_),
       cursor_flusher_(loop, metadata) {
   follow_level(*metadata_.view(), store_, bundler_);
   replicas_.set_original([this](storage::SegmentKey key) {

@@ -58,6 +58,9 @@ void report_problems(const PartitionLeader& leader, const metadata::View& view, 
   }
   if (!leader.context_.metadata.in_contact()) return;  // its followers lag since it is cut off
   if (is_slow(view, leader.context_.options.self)) return;
+  // Under overload a sound replica falls behind for moments, until writers wait for it again.
+  const bool is_recent = leader.context_.loop.now() - replicas.lagging_since() < kProblemAfter;
+  if (is_recent && leader.context_.writes.queue_since()) return;
   const std::vector<NodeId> holders = replicas.holders();
   for (const NodeId node : replicas.lagging()) {
     if (!view.is_up(node) || std::ranges::count(holders, node) > 0) continue;

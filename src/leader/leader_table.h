@@ -15,6 +15,7 @@ namespace walrus::leader {
 class LeaderTable {
  public:
   explicit LeaderTable(LeaderContext context) : context_(context) {}
+  const replication::FollowerWindows& follower_windows() const { return *context_.follower_windows; }
   ~LeaderTable();
   LeaderTable(const LeaderTable&) = delete;
   LeaderTable& operator=(const LeaderTable&) = delete;

@@ -118,7 +118,7 @@ void PeerService::execute(NodeId from, const io::Message& message, io::Reply rep
     case peer::OUTCOME:
       return streams_.report_outcome(from, message, std::move(reply));
     case peer::FETCH:
-      return fetch(message, std::move(reply));
+      return fetch(from, message, std::move(reply));
     case peer::LOCATE:
       return locate(message, std::move(reply));
     case peer::PRODUCERS:
@@ -166,17 +166,18 @@ void PeerService::state(PartitionLeader& leader, const peer::State& request, io:
   leader.reads().state(replying<OpenSegmentState>(std::move(reply), make_message));
 }
 
-void PeerService::fetch(const io::Message& message, io::Reply reply) {
+void PeerService::fetch(NodeId from, const io::Message& message, io::Reply reply) {
   const auto request = io::parse_header<peer::Fetch>(message, peer::FETCH);
   if (!request) return reply(fail(request.error()));
   // Repair comes last: its records would compete with the writers' for the link.
-  const io::Duration pause = writes_.background_pause(request->background() ? request->max_bytes() : 0);
+  const io::Duration pause =
+      request->background() ? windows_.background_pause(from, request->max_bytes()) : io::Duration(0);
   if (pause == io::Duration(0) || !paused_reads_.has_room()) return read(*request, std::move(reply));
   paused_reads_.start(read_after(pause, *request, std::move(reply)));
 }
 
 io::Flow<> PeerService::read_after(io::Duration pause, peer::Fetch request, io::Reply reply) {
-  co_await io::delay(writes_.loop(), pause);
+  co_await io::delay(windows_.loop(), pause);
   read(request, std::move(reply));
 }
 

@@ -8,7 +8,6 @@
 // that has not heard of its segment yet does not refuse. Loop thread only.
 #pragma once
 
-#include "io/admission.h"
 #include "io/flow_set.h"
 #include "io/transport.h"
 #include "leader/append_streams.h"
@@ -16,6 +15,7 @@
 #include "leader/leader_table.h"
 #include "leader/state_json.h"
 #include "peer.pb.h"
+#include "replication/follower_windows.h"
 #include "replication/replica_table.h"
 #include "sealed/sealed_reader.h"
 
@@ -25,14 +25,13 @@ class PeerService {
  public:
   PeerService(LeaderTable& leaders, replication::ReplicaTable& replicas, sealed::SealedReader& reader,
               producers::ShardProducers& producers, metadata::MetadataClient& metadata,
-              PartitionStateTexts& state_texts, const io::Admission& writes)
+              PartitionStateTexts& state_texts)
       : leaders_(leaders),
         replicas_(replicas),
         reader_(reader),
         producers_(producers),
         metadata_(metadata),
-        state_texts_(state_texts),
-        writes_(writes) {}
+        state_texts_(state_texts) {}
 
   /// How long a request waits for this node to catch up with its sender's metadata.
   static constexpr io::Duration kCatchUpTimeout = std::chrono::seconds(1);
@@ -48,7 +47,7 @@ class PeerService {
   template <class Request>
   void ask_leader(const io::Message& message, io::Reply& reply, auto ask);
   void state(PartitionLeader& leader, const peer::State& request, io::Reply reply);
-  void fetch(const io::Message& message, io::Reply reply);
+  void fetch(NodeId from, const io::Message& message, io::Reply reply);
   io::Flow<> read_after(io::Duration pause, peer::Fetch request, io::Reply reply);
   void read(const peer::Fetch& request, io::Reply reply);
   void locate(const io::Message& message, io::Reply reply);
@@ -60,7 +59,7 @@ class PeerService {
   producers::ShardProducers& producers_;
   metadata::MetadataClient& metadata_;
   PartitionStateTexts& state_texts_;
-  const io::Admission& writes_;
+  const replication::FollowerWindows& windows_ = leaders_.follower_windows();
   AppendStreams streams_{leaders_};
   io::FlowSet paused_reads_;
 };

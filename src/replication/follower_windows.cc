@@ -1,5 +1,7 @@
 #include "replication/follower_windows.h"
 
+#include <algorithm>
+
 namespace walrus::replication {
 namespace {
 
@@ -21,6 +23,12 @@ void FollowerWindow::compare_rates_later() {
     if (acknowledged_bytes_ < appended_bytes_ && 2 * acknowledged_bytes_ >= appended_bytes_) falls_behind_();
     compare_rates_later();
   });
+}
+
+io::Duration FollowerWindows::background_pause(NodeId node, std::uint64_t bytes) const {
+  const auto window = windows_.find(node);
+  return std::max(writes_.background_pause(bytes),
+                  window != windows_.end() ? window->second->admission().background_pause(bytes) : io::Duration(0));
 }
 
 std::shared_ptr<FollowerWindow> FollowerWindows::of(NodeId follower) {

@@ -94,6 +94,10 @@ class FollowerWindows {
   /// Makes writers wait for the replicas that have a queue, also if the quorum keeps up with them.
   void wait_for_replicas() { writes_.begin_queue(); }
 
+  /// How long background work for a node should wait: behind the writers, and behind the batches for that node.
+  io::Duration background_pause(NodeId node, std::uint64_t bytes) const;
+  io::Loop& loop() const { return writes_.loop(); }
+
   std::shared_ptr<FollowerWindow> of(NodeId follower);
 
  private:

@@ -164,6 +164,7 @@ bool SegmentLeader::quorum_makes_progress() const {
 void SegmentLeader::watch_followers() {
   timeout_at_ = end();
   follower_timeout_ = loop_.after(limits::kFollowerTimeout, [this] {
+    if (lagging_.empty()) lagging_since_ = loop_.now();
     lagging_.clear();
     bool has_late_replica = segment_.durable_end() < timeout_at_;
     FollowerWindows* const windows = replicas_.windows;

@@ -93,6 +93,8 @@ class SegmentLeader {
 
   /// Replicas that lack records appended more than limits::kFollowerTimeout ago. This node may be one of them.
   const std::vector<NodeId>& lagging() const { return lagging_; }
+  /// Since when lagging() has not been empty.
+  io::TimePoint lagging_since() const { return lagging_since_; }
   /// The replica of a follower has failed. That follower can take part again in the next segment only.
   bool replica_failed() const {
     return std::ranges::any_of(links_, [](const auto& link) { return link->replica_failed(); });
@@ -166,6 +168,7 @@ class SegmentLeader {
   io::Timer follower_timeout_;
   Offset timeout_at_;  // end() at the start of follower_timeout_
   std::vector<NodeId> lagging_;
+  io::TimePoint lagging_since_{};
   DiskPace pace_;
   std::optional<OwnDisk::Late> late_;
   std::vector<io::Done> next_round_;  // wait for the next round
