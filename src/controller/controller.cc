@@ -16,6 +16,7 @@
 #include "controller/deletion/expired_transactions.h"
 #include "controller/deletion/expiry.h"
 #include "controller/deletion/retention.h"
+#include "controller/heartbeat_fields.h"
 #include "controller/planner.h"
 #include "controller/repair/repair_plan.h"
 #include "io/message.h"
@@ -34,42 +35,6 @@ constexpr std::size_t kTrimsAtATime = 500;
 constexpr auto kElectionTime = std::chrono::milliseconds(500);
 constexpr auto kRetentionInterval = std::chrono::seconds(1);
 constexpr auto kFutureLogInterval = std::chrono::hours(1);
-
-/// A newer version may report a value that this one does not know.
-metadata::Degradation known_degradation(std::uint32_t number) {
-  if (number == std::to_underlying(metadata::Degradation::kLinkSlow)) return metadata::Degradation::kLinkSlow;
-  return static_cast<metadata::Degradation>(
-      std::min<std::uint32_t>(number, std::to_underlying(metadata::Degradation::kDiskFailing)));
-}
-
-std::vector<NodeId> nodes_in(const auto& numbers) {
-  std::vector<NodeId> nodes;
-  for (const std::uint64_t node : numbers | std::views::take(limits::kMaxNodes)) nodes.emplace_back(node);
-  return nodes;
-}
-
-PaceReport pace_report_in(const peer::Heartbeat& heartbeat) {
-  return {.queued_for = nodes_in(heartbeat.queued_for()),
-          .proven_rate = {heartbeat.proven_send_rate(), heartbeat.proven_receive_rate()},
-          .is_late = heartbeat.shard_is_late()};
-}
-
-void write_pace_report(const PaceReport& report, peer::Heartbeat& heartbeat) {
-  for (const NodeId node : report.queued_for) heartbeat.add_queued_for(node.value());
-  heartbeat.set_proven_send_rate(report.proven_rate.sent);
-  heartbeat.set_proven_receive_rate(report.proven_rate.received);
-  heartbeat.set_shard_is_late(report.is_late);
-}
-
-LinkReport report_of(const Links& links, io::TimePoint now) {
-  LinkReport report;
-  for (const auto& [peer, link] : links) {
-    if (link.is_unstable(now)) report.unstable.push_back(peer);
-    if (link.peer_keeps_crashing(now)) report.crashing.push_back(peer);
-    if (link.works_both_ways(now)) ++report.reached;
-  }
-  return report;
-}
 
 std::string describe(const metadata::View& view, const metadata::SetNodeState& change) {
   const NodeId id(change.node_id());
@@ -169,6 +134,7 @@ void Controller::tick() {
   const bool was_alone = leader && now - std::exchange(led_at_, now) > limits::kSuspectAfter;
   if (stood_still || was_alone || (elected && view->level() < metadata::kDegradationLevel)) liveness_.reset(now);
   if (stood_still || elected) departed_ = DepartedNodes(repair_grace_);
+  if (elected) overdue_ = OverdueHandovers();
   leading_ = leads;
   const metadata::Degradation degradation = own_degradation(*view);
   const LinkReport links = links_ != nullptr ? report_of(*links_, now) : LinkReport();
@@ -276,11 +242,16 @@ void Controller::begin_failovers(const metadata::ViewPtr& view) {
   });
   if (failovers_.size() > kFailoversInFlight / 2) return;
   auto seals = plan_seals(*view, kFailoversInFlight - failovers_.size(), needs_no_seal_.get());
-  if (seals.empty()) needs_no_seal_ = view;
+  const bool are_lost = !seals.empty();
+  if (!are_lost) {
+    needs_no_seal_ = view;
+    seals = overdue_.plan(*view, kFailoversInFlight - failovers_.size(), now);
+  }
   for (metadata::Command& command : seals) {
-    log::info("topic {} segment {}: its leader is lost, node {} finds the end",
+    log::info("topic {} segment {}: its leader is {}, node {} finds the end",
               view->find_partition(PartitionId(command.begin_seal().topic_id()))->name,
-              command.begin_seal().segment_id(), command.begin_seal().recoverer());
+              command.begin_seal().segment_id(), are_lost ? "lost" : "too slow to hand it over",
+              command.begin_seal().recoverer());
     failovers_[PartitionId(command.begin_seal().topic_id())] = now + limits::kQuorumTimeout;
     propose(std::move(command));
   }

@@ -27,6 +27,7 @@
 #include "controller/links/link.h"
 #include "controller/links/link_pace.h"
 #include "controller/liveness.h"
+#include "controller/overdue_handovers.h"
 #include "controller/raft_handover.h"
 #include "controller/repair/held_bytes.h"
 #include "controller/repair/segment_walk.h"
@@ -113,6 +114,7 @@ class Controller {
   LinkPace link_pace_{self_};
   Liveness liveness_;
   RaftHandover handover_;
+  OverdueHandovers overdue_;
   DepartedNodes departed_;
   SegmentWalk walk_;
   struct Held {

@@ -6,10 +6,6 @@
 namespace walrus::controller {
 namespace {
 
-bool is_slowness(metadata::Degradation degradation) {
-  return degradation == metadata::Degradation::kDiskSlow || metadata::slows_its_traffic(degradation);
-}
-
 /// Of the two ends of a bad link the one with more bad links is at fault. In a tie both are at fault: the clients of
 /// each must reach all leaders. `bad_links(node)` gives their other ends.
 bool is_at_fault(NodeId node, const auto& bad_links) {
@@ -71,8 +67,8 @@ std::optional<metadata::Degradation> Liveness::degradation(NodeId node, io::Time
   if (it == heard_.end()) return std::nullopt;
   const metadata::Degradation reported = it->second.degradation;
   const auto slow =
-      std::ranges::count_if(heard_, [](const auto& each) { return is_slowness(each.second.degradation); });
-  if (reported != metadata::Degradation::kNone && (!is_slowness(reported) || 2 * slow < std::ssize(heard_))) {
+      std::ranges::count_if(heard_, [](const auto& each) { return metadata::is_slowness(each.second.degradation); });
+  if (reported != metadata::Degradation::kNone && (!metadata::is_slowness(reported) || 2 * slow < std::ssize(heard_))) {
     return reported;
   }
   if (is_at_fault(node, [&](NodeId each) { return cut_from(each, now); })) return metadata::Degradation::kCutOff;

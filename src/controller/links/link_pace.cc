@@ -13,6 +13,8 @@ constexpr auto kRateInterval = std::chrono::seconds(1);
 /// Longer than kRateInterval: at first a rate includes the time before the link was full, here and on other nodes.
 constexpr auto kSlowAfter = std::chrono::milliseconds(1'500);
 constexpr std::uint64_t kFasterBy = 2;
+/// For a node with queues for third nodes. TCP shares full links unevenly, for seconds at a time.
+constexpr std::uint64_t kFasterInCongestionBy = 5;
 /// A queue between two nodes does not tell which of them has the full link.
 constexpr std::ptrdiff_t kFewestQueues = 2;
 
@@ -54,7 +56,10 @@ bool LinkPace::is_slow(Direction direction, bool is_full) {
   std::uint64_t& proven = own_.proven_rate.*direction;
   proven = std::max(is_full ? 0 : proven, rate_of(moved.with_nodes));
   const auto faster = std::ranges::count_if(std::views::values(others_), [&](const Heard& other) {
-    return other.report.proven_rate.*direction > kFasterBy * rate_of(moved.in_all);
+    const bool is_congested =
+        std::ranges::any_of(other.report.queued_for, [this](NodeId node) { return node != self_; });
+    return other.report.proven_rate.*direction >
+           (is_congested ? kFasterInCongestionBy : kFasterBy) * rate_of(moved.in_all);
   });
   return is_full && 2 * faster > std::ssize(others_);
 }

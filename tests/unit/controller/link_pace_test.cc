@@ -72,6 +72,11 @@ TEST_F(ThreeLinks, NoneIsSlowIfAllBecomeSoWithinHalfASecond) {
   EXPECT_EQ(run({full(1, 100), full(2, 100), full(3, 100)}), Numbers());
 }
 
+TEST_F(ThreeLinks, AmongFullOnesOnlyAFarSmallerShareIsSlow) {
+  EXPECT_EQ(run({full(1, 1'000), full(2, 1'000), full(3, 300)}), Numbers());
+  EXPECT_EQ(run({full(1, 1'000), full(2, 1'000), full(3, 100)}), Numbers{3});
+}
+
 TEST_F(ThreeLinks, OneThatConsumersFillIsNotSlow) {
   prove_fast();
   Load serves_consumers = full(3, 100);

@@ -2,8 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include "controller/overdue_handovers.h"
 #include "metadata/state/cluster_state.h"
 #include "metadata/state/uuid_bytes.h"
+#include "tests/fakes/fake_metadata.h"
 
 namespace walrus::controller {
 namespace {
@@ -215,6 +217,35 @@ TEST_F(PlanSeals, WaitsWhenNoReplicaIsUp) {
   set_state(1, NodeState::kDown);
   set_state(2, NodeState::kDown);
   EXPECT_TRUE(plan().empty());
+}
+
+TEST(OverdueHandovers, AreFailedOverIfTheOtherReplicasAreAQuorum) {
+  for (const std::uint32_t replicas : {2, 3}) {
+    testing_fakes::FakeMetadata cluster;
+    for (const std::uint64_t node : {1, 2, 3}) cluster.add_node(NodeId(node));
+    cluster.raise_level();
+    metadata::Command command;
+    command.mutable_create_topic()->set_name("logs");
+    command.mutable_create_topic()->set_replicas(replicas);
+    ASSERT_TRUE(cluster.apply(command).status);
+    const std::uint64_t slow = cluster.view()->find_partition("logs")->last().leader.value();
+    metadata::SetNodeState& change = *command.mutable_set_node_state();
+    change.set_node_id(slow);
+    change.set_disk_id(metadata::uuid_bytes(Uuid(slow, slow)));
+    change.set_state(std::to_underlying(NodeState::kUp));
+    change.set_trouble(std::to_underlying(metadata::Degradation::kDiskSlow));
+    ASSERT_TRUE(cluster.apply(command).status);
+
+    OverdueHandovers overdue;
+    EXPECT_TRUE(overdue.plan(*cluster.view(), 10, io::TimePoint(0s)).empty());
+    const auto seals = overdue.plan(*cluster.view(), 10, io::TimePoint(OverdueHandovers::kTimeout));
+    ASSERT_EQ(seals.size(), replicas == 3 ? 1u : 0u);
+    for (const metadata::Command& seal : seals) {
+      EXPECT_NE(seal.begin_seal().recoverer(), slow);
+      EXPECT_TRUE(cluster.apply(seal).status);
+    }
+    EXPECT_TRUE(overdue.plan(*cluster.view(), 10, io::TimePoint(1min)).empty());
+  }
 }
 
 }  // namespace

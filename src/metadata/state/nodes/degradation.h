@@ -38,6 +38,10 @@ constexpr bool slows_its_traffic(Degradation degradation) {
   return degradation == Degradation::kStarved || degradation == Degradation::kLinkSlow;
 }
 
+constexpr bool is_slowness(Degradation degradation) {
+  return degradation == Degradation::kDiskSlow || slows_its_traffic(degradation);
+}
+
 /// Human-readable; empty for kNone.
 constexpr std::string_view reason_of(Degradation degradation) {
   switch (degradation) {
