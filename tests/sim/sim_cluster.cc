@@ -82,7 +82,9 @@ bool SimCluster::form() {
     return nodes.size() == ids().size() &&
            std::ranges::count_if(nodes, [](const auto& entry) { return entry.second.voter; }) == voters;
   };
-  return world_.run_until([&] { return std::ranges::all_of(ids(), sees_all); }, 30s);
+  if (!world_.run_until([&] { return std::ranges::all_of(ids(), sees_all); }, 30s)) return false;
+  world_.run_ready();  // the shards get the view
+  return true;
 }
 
 Status SimCluster::try_restart(NodeId id) {
