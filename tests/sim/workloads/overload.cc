@@ -98,10 +98,10 @@ class OverloadWorkload : public Workload {
   std::string overload() {
     io::Random& random = cluster_.world().random();
     const std::uint64_t term = raft_term();
+    add_light_producers();  // they cost a processor as much for a record as the others, so both phases have them
     add_bulk_producers(kProducersThatSaturate * nodes_);
     cluster_.world().run_for(1s);
     const double peak = goodput_of(3s);
-    add_light_producers();
     add_bulk_producers(kProducersThatSaturate * nodes_ * (random.chance(0.5) ? 9 : 49));
     cluster_.world().run_for(1s);
     const double goodput = goodput_of(6s);
