@@ -52,13 +52,13 @@ class OverloadWorkload : public Workload {
 
   std::string stop() override {
     cluster_.network().set_late(0, 0s);
-    cluster_.world().run_for(2 * limits::kPeerSilenceLimit);  // a link that a fault has broken may not show it yet
+    cluster_.network().set_replays(0, 0s, [](const io::Message&) { return false; });
+    cluster_.world().run_for(2 * limits::kPeerSilenceLimit);  // replays and broken links of the faults still show
     const auto problems = [this] { return health_of(cluster_).text(); };
     if (const std::string left = run_.until_none(problems, 180s); !left.empty()) return "H2: " + left;
     if (!create(kBulkTopic, kBulkPartitionsOfNode * nodes_) || !create(kLightTopic, nodes_)) {
       return "L1: the topics are not created";
     }
-    cluster_.network().set_replays(0, 0s, [](const io::Message&) { return false; });
     set_capacity(capacity_);
     const std::string wrong = overload();
     producers_.clear();
