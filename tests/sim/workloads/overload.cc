@@ -102,6 +102,7 @@ class OverloadWorkload : public Workload {
     add_bulk_producers(kProducersThatSaturate * nodes_);
     cluster_.world().run_for(1s);
     const double peak = goodput_of(3s);
+    light_pause_ = {};  // the first windows of idle shards may hold a second of such a disk
     add_bulk_producers(kProducersThatSaturate * nodes_ * (random.chance(0.5) ? 9 : 49));
     cluster_.world().run_for(1s);
     const double goodput = goodput_of(6s);
