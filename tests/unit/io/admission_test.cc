@@ -218,52 +218,47 @@ TEST(Admission, WaitsForAStageThatIsALittleSlowerButNotForOneThatIsMuchSlower) {
   }
 }
 
-TEST(Admission, GivesUpAStageWithABacklogOnlyIfAnotherIsTwiceAsFast) {
-  for (const std::uint64_t rate : {6'000'000U, 4'000'000U}) {
-    Resource quorum{.bytes_per_second = 10'000'000};
-    Scene scene;
-    Admission of_slow(scene.admission.loop(), kOptions);
-    Admission of_fast(scene.admission.loop(), kOptions);
+/// Writers fill a quorum. Their work goes on to a stage that is as fast, and to a slower one.
+struct TwoStages {
+  explicit TwoStages(std::uint64_t slow_rate) : slow(of_slow, {.bytes_per_second = slow_rate}) {
     scene.admission.add_stage(of_slow);
     scene.admission.add_stage(of_fast);
-    LaterStage slow(of_slow, {.bytes_per_second = rate});
-    LaterStage fast(of_fast, quorum);
-    slow.backlog = 300;  // keeps the others idle for seconds
     scene.add(20, quorum, LaterStage::kBytes);
     for (Client& client : scene.clients) {
-      client.on_admitted = [&] {
+      client.on_admitted = [this] {
         slow.push();
         fast.push();
       };
     }
-    scene.world.run_for(10s);
-    EXPECT_EQ(scene.admission.has_given_up(of_slow), rate < 5'000'000) << rate;
-    EXPECT_EQ(slow.backlog < 50, rate > 5'000'000) << rate;
+  }
+  bool has_given_up_slow() const { return scene.admission.has_given_up(of_slow); }
+
+  Resource quorum{.bytes_per_second = 10'000'000};
+  Scene scene;
+  Admission of_slow{scene.admission.loop(), kOptions};
+  Admission of_fast{scene.admission.loop(), kOptions};
+  LaterStage slow;
+  LaterStage fast{of_fast, quorum};
+};
+
+TEST(Admission, GivesUpAStageWithABacklogOnlyIfAnotherIsTwiceAsFast) {
+  for (const std::uint64_t rate : {6'000'000U, 4'000'000U}) {
+    TwoStages stages(rate);
+    stages.slow.backlog = 300;  // keeps the others idle for seconds
+    stages.scene.world.run_for(10s);
+    EXPECT_EQ(stages.has_given_up_slow(), rate < 5'000'000) << rate;
+    EXPECT_EQ(stages.slow.backlog < 50, rate > 5'000'000) << rate;
   }
 }
 
 TEST(Admission, WaitsForAStageAgainThatKeepsPaceButCannotCatchUp) {
-  Resource quorum{.bytes_per_second = 10'000'000};
-  Scene scene;
-  Admission of_slow(scene.admission.loop(), kOptions);
-  Admission of_fast(scene.admission.loop(), kOptions);
-  scene.admission.add_stage(of_slow);
-  scene.admission.add_stage(of_fast);
-  LaterStage slow(of_slow, {.bytes_per_second = 2'000'000});
-  LaterStage fast(of_fast, quorum);
-  scene.add(20, quorum, LaterStage::kBytes);
-  for (Client& client : scene.clients) {
-    client.on_admitted = [&] {
-      slow.push();
-      fast.push();
-    };
-  }
-  scene.world.run_for(5s);
-  ASSERT_TRUE(scene.admission.has_given_up(of_slow));
-  slow.set_rate(9'000'000);
-  scene.world.run_for(20s);
-  EXPECT_FALSE(scene.admission.has_given_up(of_slow));
-  EXPECT_LT(slow.backlog, 50u);
+  TwoStages stages(2'000'000);
+  stages.scene.world.run_for(5s);
+  ASSERT_TRUE(stages.has_given_up_slow());
+  stages.slow.set_rate(9'000'000);
+  stages.scene.world.run_for(20s);
+  EXPECT_FALSE(stages.has_given_up_slow());
+  EXPECT_LT(stages.slow.backlog, 50u);
 }
 
 /// Has ever more to send, and asks for all of it.
