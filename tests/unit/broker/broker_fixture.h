@@ -129,11 +129,12 @@ class BrokerTest : public testing::Test {
     command.mutable_set_topic_options()->mutable_settings()->set_max_bytes_per_second(bytes);
     ASSERT_TRUE(cluster_.apply(command).status);
   }
-  void set_state(std::uint64_t node, metadata::NodeState state) {
+  void set_state(std::uint64_t node, metadata::NodeState state, metadata::Degradation degradation = {}) {
     metadata::Command command;
     command.mutable_set_node_state()->set_node_id(node);
     command.mutable_set_node_state()->set_disk_id(metadata::uuid_bytes(Uuid(node, node)));
     command.mutable_set_node_state()->set_state(static_cast<std::uint32_t>(state));
+    command.mutable_set_node_state()->set_trouble(static_cast<std::uint32_t>(degradation));
     ASSERT_TRUE(cluster_.apply(command).status);
   }
   testing_fakes::FakeSegment* segment(std::size_t at, const metadata::PartitionInfo& topic, std::uint64_t id) {

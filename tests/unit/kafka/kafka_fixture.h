@@ -23,6 +23,14 @@ class KafkaTest : public broker::BrokerTest {
  protected:
   explicit KafkaTest(std::size_t nodes = 1) : BrokerTest(nodes) { settle(); }
 
+  void set_kafka_address(std::uint64_t node, const std::string& address) {
+    metadata::Command command;
+    command.mutable_set_listener()->set_node_id(node);
+    command.mutable_set_listener()->set_disk_id(metadata::uuid_bytes(Uuid(node, node)));
+    command.mutable_set_listener()->set_kafka_address(address);
+    ASSERT_TRUE(cluster_.apply(command).status);
+  }
+
   /// The bytes of the response once everything has settled, or "closed: …".
   std::string_view send(std::int16_t key, std::int16_t version, std::string_view body) {
     outcome_ = "nothing";

@@ -64,11 +64,7 @@ TEST_F(KafkaMetadata, NamesNoLeaderWhileAPartitionCannotBeWrittenTo) {
 TEST_F(KafkaMetadata, ListsANodeForAMomentAfterItWentDown) {
   cluster_.add_node(NodeId(2));
   cluster_.raise_level();
-  metadata::Command listener;
-  listener.mutable_set_listener()->set_node_id(2);
-  listener.mutable_set_listener()->set_disk_id(metadata::uuid_bytes(Uuid(2, 2)));
-  listener.mutable_set_listener()->set_kafka_address("host2:9092");
-  ASSERT_TRUE(cluster_.apply(listener).status);
+  ASSERT_NO_FATAL_FAILURE(set_kafka_address(2, "host2:9092"));
   for (const auto state : {metadata::NodeState::kDown, metadata::NodeState::kUp, metadata::NodeState::kDown}) {
     set_state(2, state);
     world_.run_for(DepartedNodes::kListedFor - std::chrono::seconds(1));

@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include <string>
-#include <utility>
 
 #include "storage/record_batch.h"
 #include "tests/unit/kafka/kafka_fixture.h"
@@ -16,11 +15,8 @@ class KafkaRedirects : public KafkaTest {
  protected:
   KafkaRedirects() : KafkaTest(2) {
     cluster_.raise_level();
+    set_kafka_address(2, "host2:9092");
     metadata::Command command;
-    command.mutable_set_listener()->set_node_id(2);
-    command.mutable_set_listener()->set_disk_id(metadata::uuid_bytes(Uuid(2, 2)));
-    command.mutable_set_listener()->set_kafka_address("host2:9092");
-    EXPECT_TRUE(cluster_.apply(command).status);
     command.mutable_set_partitions()->set_name("logs");
     command.mutable_set_partitions()->set_count(2);
     EXPECT_TRUE(cluster_.apply(command).status);
@@ -41,12 +37,7 @@ class KafkaRedirects : public KafkaTest {
   }
 
   void degrade(Degradation degradation) {
-    metadata::Command command;
-    command.mutable_set_node_state()->set_node_id(1);
-    command.mutable_set_node_state()->set_disk_id(metadata::uuid_bytes(Uuid(1, 1)));
-    command.mutable_set_node_state()->set_state(std::to_underlying(metadata::NodeState::kUp));
-    command.mutable_set_node_state()->set_trouble(std::to_underlying(degradation));
-    ASSERT_TRUE(cluster_.apply(command).status);
+    set_state(1, metadata::NodeState::kUp, degradation);
     settle();
   }
 
