@@ -33,10 +33,9 @@ void check_members(const NodeFacts& newest, const std::set<NodeId>& cut_off, Fin
       findings.push_back({kind("node_down"), fmt::format("node {} is down", member.id),
                           "Start it again, or remove it if it will not return."});
     } else if (!member.degraded.empty() && newest.has_leader) {
-      findings.push_back(
-          {kind("node_degraded"),
-           fmt::format("node {} {}: {}", member.id, most_serve ? "leads no topics" : "is degraded", member.degraded),
-           "Where they can, other nodes lead its partitions until the cause is gone."});
+      const char* const state = most_serve && !member.leads ? "leads no topics" : "is degraded";
+      findings.push_back({kind("node_degraded"), fmt::format("node {} {}: {}", member.id, state, member.degraded),
+                          "Where they can, other nodes lead its partitions until the cause is gone."});
     } else if (!member.voter && !member.draining && lacks_voters) {
       findings.push_back(
           {kind("not_voting"), fmt::format("node {} does not vote yet", member.id),

@@ -127,7 +127,8 @@ ClusterFacts read_cluster(Field metrics) {
                                .voter = node["voter"].flag(true),
                                .draining = node["draining"].flag(),
                                .degraded = node["trouble"].text(),
-                               .rack = node["rack"].text()});
+                               .rack = node["rack"].text(),
+                               .leads = node["segments_led"].count() > 0});
   }
   for (const Field mirror : metrics["mirrors"].list()) {
     if (!mirror["problem"].text().empty()) cluster.mirror_problems.push_back(mirror["problem"].text());

@@ -59,6 +59,7 @@ struct ClusterFacts {
     bool draining = false;
     std::string degraded = {};  ///< the reason
     std::string rack = {};
+    bool leads = false;
   };
   struct Backup {
     std::string error = {};

@@ -130,6 +130,7 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
       .voters = static_cast<std::uint64_t>(std::ranges::count_if(
           std::views::values(view->nodes()), [](const metadata::NodeInfo& node) { return node.voter; })),
       .members = members_for_clients(*view, context_.former_addresses),
+      .segments_led = view->segments_led(),
       .health = std::move(health),
       .problems = std::move(problems),
       .scrub = {.running = scrub.running(),

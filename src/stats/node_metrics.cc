@@ -55,7 +55,7 @@ Json membership_json(const std::vector<metadata::NodeInfo>& members) {
   return {{"membership", {{"configs", std::move(configs)}, {"nodes", std::move(nodes)}}}};
 }
 
-Json nodes_json(const std::vector<metadata::NodeInfo>& members) {
+Json nodes_json(const std::vector<metadata::NodeInfo>& members, metadata::SegmentsLed segments_led) {
   Json list = Json::array();
   for (const metadata::NodeInfo& member : members) {
     list.push_back({{"node_id", member.id.value()},
@@ -65,6 +65,7 @@ Json nodes_json(const std::vector<metadata::NodeInfo>& members) {
     if (!member.rack.empty()) list.back()["rack"] = member.rack;
     list.back()["voter"] = member.voter;
     list.back()["draining"] = member.draining;
+    list.back()["segments_led"] = segments_led[member.id];
   }
   return list;
 }
@@ -186,7 +187,7 @@ std::string metrics_json(const NodeMetrics& metrics) {
                  {"follows_damage", metrics.scrub.follows_damage}}},
                {"clock_ms", metrics.clock_ms},
                {"oidc_error", metrics.oidc_error},
-               {"nodes", nodes_json(metrics.members)},
+               {"nodes", nodes_json(metrics.members, metrics.segments_led)},
                {"repair",
                 {{"copies_made", metrics.repair.copies_made},
                  {"copies_failed", metrics.repair.copies_failed},

@@ -35,6 +35,7 @@ struct NodeMetrics {
   std::uint64_t topics = 0;
   std::uint64_t voters = 0;                      ///< members of the Raft group that vote
   std::vector<metadata::NodeInfo> members = {};  ///< of the Raft group
+  metadata::SegmentsLed segments_led = {};
   metadata::PartitionHealth health = {};
   Problems problems = {};  ///< problems that only this node knows; `health` has the others
   struct Scrub {

@@ -97,6 +97,16 @@ TEST(Judge, FindsWhatIsWrongWithALink) {
   });
 }
 
+TEST(Judge, SaysThatADegradedNodeLeadsNoTopicsOnlyAfterItsHandover) {
+  const auto text_for = [](const char* changes) {
+    return judge({.answers = {answer_with(changes)}}).findings.at(0).text;
+  };
+  EXPECT_EQ(text_for(R"({"nodes": [{}, {}, {"node_id": 3, "trouble": "disk full", "segments_led": 2}]})"),
+            "node 3 is degraded: disk full");
+  EXPECT_EQ(text_for(R"({"nodes": [{}, {}, {"node_id": 3, "trouble": "disk full", "segments_led": 0}]})"),
+            "node 3 leads no topics: disk full");
+}
+
 TEST(Judge, FindsWhatIsWrongWithTheCluster) {
   expect_kinds({
       {R"({"nodes": [{}, {"up": false}, {"trouble": "disk full"}]})", "node_down node_degraded"},
