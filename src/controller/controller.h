@@ -79,6 +79,7 @@ class Controller {
 
   /// Handles HEARTBEAT messages; false for any other type.
   bool handle(NodeId from, const io::Message& message);
+  std::vector<NodeId> busy_nodes() const { return link_pace_.busy_nodes(); }
   /// The reply to PASSED_TIME.
   Result<io::Message> tell_passed_time() const { return time_.tell(); }
 

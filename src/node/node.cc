@@ -13,6 +13,7 @@
 #include "metadata/state/nodes/placement.h"
 #include "node/disk_report.h"
 #include "node/node_table.h"
+#include "node/overload_watch.h"
 #include "node/quorum_query.h"
 #include "node/shard.h"
 #include "peer.pb.h"
@@ -219,6 +220,7 @@ io::Flow<> Node::flush_witnesses() {
 void Node::find_problems(PartitionCount led, ProblemSurvey::Done done) {
   survey_.get([this, led = std::move(led), done = std::move(done)](Problems problems) mutable {
     add_own_problems(led, problems);
+    name_busy_nodes(controller_->busy_nodes(), problems);
     done(std::move(problems));
   });
 }

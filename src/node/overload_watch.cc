@@ -1,9 +1,11 @@
 #include "node/overload_watch.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <chrono>
-#include <ranges>
 #include <string>
+#include <string_view>
 #include <utility>
 
 namespace walrus::node {
@@ -16,19 +18,26 @@ constexpr std::uint64_t kSampleSpreadMicroseconds = 60'000;
 constexpr double kSampleWeight = 0.02;
 /// A loop that has idle time runs its timers sooner.
 constexpr auto kLateTimer = std::chrono::milliseconds(5);
-/// A disk without a queue completes a write sooner.
-constexpr auto kQueuedWrite = std::chrono::milliseconds(20);
 constexpr double kFullShare = 0.25;
+constexpr std::string_view kMoreCores = "give the nodes more cores, or send larger batches";
 /// Writers that wait for their responses let a long queue end now and then. The overload goes on.
 constexpr auto kLongestBreak = std::chrono::seconds(2);
 
+Problem overload_of(std::string_view resource, std::string_view remedy, double fullness) {
+  return {.kind = ProblemKind::kOverloaded,
+          .cause = fmt::format("it is overloaded, and writers wait for {}", resource),
+          .advice = fmt::format(
+              "Overload loses no record. Let the load pass, set a quota for these clients, add nodes, or {}.", remedy),
+          .fullness = fullness};
+}
+
 }  // namespace
 
-OverloadWatch::OverloadWatch(Parts parts) : parts_(parts) {
+OverloadWatch::OverloadWatch(Parts parts) : parts_(std::move(parts)) {
   parts_.admission.on_queue([this] {
-    if (!overloaded_at_ || parts_.loop.now() - *overloaded_at_ > kLongestBreak) {
+    if (!overloaded_at_ || loop_.now() - *overloaded_at_ > kLongestBreak) {
       full_ = {};
-      overloaded_since_ = parts_.loop.now();
+      overloaded_since_ = loop_.now();
     }
     sample_later();
   });
@@ -40,9 +49,9 @@ OverloadWatch::~OverloadWatch() {
 
 void OverloadWatch::sample_later() {
   const io::Duration interval =
-      kMinSampleInterval + std::chrono::microseconds(parts_.loop.random() % kSampleSpreadMicroseconds);
-  timer_ = parts_.loop.after(interval, [this, due = parts_.loop.now() + interval] {
-    sample(parts_.loop.now() - due);
+      kMinSampleInterval + std::chrono::microseconds(loop_.random() % kSampleSpreadMicroseconds);
+  timer_ = loop_.after(interval, [this, due = loop_.now() + interval] {
+    sample(loop_.now() - due);
     if (parts_.admission.queue_since()) sample_later();
   });
 }
@@ -51,31 +60,31 @@ void OverloadWatch::sample_later() {
 void OverloadWatch::sample(io::Duration lateness) {
   const auto note = [](double& share, bool is_full) { share += kSampleWeight * ((is_full ? 1 : 0) - share); };
   const bool is_late = lateness >= kLateTimer;
-  const metadata::ViewPtr view = parts_.metadata.view();
-  const auto has_queue = [this](NodeId node) { return parts_.transport.has_queue(node); };
+  if (parts_.admission.is_overloaded()) overloaded_at_ = loop_.now();
   note(full_.processor, is_late);
-  const io::TimePoint now = parts_.loop.now();
-  if (parts_.admission.is_overloaded()) overloaded_at_ = now;
-  const bool log_has_queue = now - parts_.store.writing_since().value_or(now) >= kQueuedWrite;
-  note(full_.disk, !is_late && (log_has_queue || parts_.store.awaits_segment_writes()));
-  note(full_.network, !is_late && std::ranges::any_of(std::views::keys(view->nodes()), has_queue));
+  note(full_.disk, !is_late && parts_.disk_has_queue());
+  note(full_.network, !is_late && parts_.link_has_queue());
 }
 
 void OverloadWatch::report(Problems& problems) const {
-  if (!parts_.admission.queue_since() || parts_.loop.now() - overloaded_since_ < kProblemAfter) return;
-  std::pair<std::string, std::string> told{"other nodes", "look at those nodes' disks, processors and links"};
+  if (!parts_.admission.queue_since() || loop_.now() - overloaded_since_ < kProblemAfter) return;
   const double fullest = std::max({full_.processor, full_.disk, full_.network, kFullShare});
-  if (fullest == full_.network) told = {"its links to other nodes", "give the nodes more bandwidth"};
-  if (fullest == full_.disk) told = {"its disk", "give the nodes faster disks"};
-  if (fullest == full_.processor) told = {"its processors", "give the nodes more cores, or send larger batches"};
-  Problem problem{
-      .kind = ProblemKind::kOverloaded,
-      .cause = "it is overloaded, and writers wait for " + told.first,
-      .advice = "Overload loses no record. Let the load pass, set a quota for these clients, add nodes, or " +
-                told.second + "."};
-  problem.fullness = fullest;
+  Problem problem = overload_of("other nodes", "look at those nodes' disks, processors and links", fullest);
+  if (fullest == full_.network)
+    problem = overload_of("its links to other nodes", "give the nodes more bandwidth", fullest);
+  if (fullest == full_.disk) problem = overload_of("its disk", "give the nodes faster disks", fullest);
+  if (fullest == full_.processor) problem = overload_of("its processors", kMoreCores, fullest);
   problem.writers = parts_.admission.rates();
   problems.add(problem);
+}
+
+void name_busy_nodes(const std::vector<NodeId>& busy_nodes, Problems& problems) {
+  const auto waits_for_others = [](const Problem& one) {
+    return one.kind == ProblemKind::kOverloaded && one.fullness <= kFullShare;
+  };
+  if (busy_nodes.empty() || std::ranges::none_of(problems.list(), waits_for_others)) return;
+  problems.add(
+      overload_of(fmt::format("the processors of node {}", fmt::join(busy_nodes, " and node ")), kMoreCores, 1));
 }
 
 }  // namespace walrus::node

@@ -2,25 +2,22 @@
 // It samples the resources only while the shard's admission has a queue. Loop thread of the shard.
 #pragma once
 
+#include <functional>
 #include <optional>
+#include <vector>
 
+#include "base/ids.h"
 #include "base/problems.h"
 #include "io/admission.h"
-#include "io/transport.h"
-#include "metadata/metadata_client.h"
-#include "storage/shard_store.h"
 
 namespace walrus::node {
 
 class OverloadWatch {
  public:
-  /// The references outlive the watch.
   struct Parts {
-    io::Loop& loop;
-    io::Admission& admission;
-    const storage::ShardStore& store;
-    io::Transport& transport;
-    metadata::MetadataClient& metadata;
+    io::Admission& admission;  ///< outlives the watch
+    std::function<bool()> disk_has_queue;
+    std::function<bool()> link_has_queue;
   };
   explicit OverloadWatch(Parts parts);
   ~OverloadWatch();
@@ -41,10 +38,15 @@ class OverloadWatch {
   void sample(io::Duration lateness);
 
   const Parts parts_;
+  io::Loop& loop_ = parts_.admission.loop();
   Shares full_;
   io::TimePoint overloaded_since_{};
   std::optional<io::TimePoint> overloaded_at_;  // the last sample during a long queue
   io::Timer timer_;
 };
+
+/// If a node's writers wait for other nodes, adds that the processors of `busy_nodes` are full. Such a node reports
+/// nothing itself unless its own writers wait.
+void name_busy_nodes(const std::vector<NodeId>& busy_nodes, Problems& problems);
 
 }  // namespace walrus::node

@@ -1,6 +1,9 @@
 #include "node/shard.h"
 
+#include <algorithm>
+#include <chrono>
 #include <functional>
+#include <ranges>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -54,8 +57,7 @@ Result<std::unique_ptr<Shard>> Shard::open(Node& node, std::uint32_t number, Env
   self->broker_.emplace(loop, *self->store_, metadata, transport, node.brokers_, std::move(leader));
   node.brokers_.shards.at(number) = {.loop = &loop, .service = &*self->broker_};
   node.shards_.shards.at(number) = {.loop = &loop, .service = self.get()};
-  self->overload_watch_.emplace(
-      OverloadWatch::Parts{loop, self->broker_->admission(), *self->store_, transport, metadata});
+  self->watch_overload();
   self->measure_link();
   self->open_background_work();
   self->open_text_side();
@@ -75,6 +77,20 @@ Result<std::unique_ptr<Shard>> Shard::open(Node& node, std::uint32_t number, Env
   self->file_deletion_->start();
   self->cleaner_->start();
   return self;
+}
+
+void Shard::watch_overload() {
+  constexpr auto kQueuedWrite = std::chrono::milliseconds(20);  // a disk without a queue completes a write sooner
+  const auto disk_has_queue = [this, kQueuedWrite] {
+    const io::TimePoint now = environment_.loop.now();
+    return now - store_->writing_since().value_or(now) >= kQueuedWrite || store_->awaits_segment_writes();
+  };
+  const auto link_has_queue = [this] {
+    const metadata::ViewPtr view = environment_.metadata.view();
+    return std::ranges::any_of(std::views::keys(view->nodes()),
+                               [this](NodeId node) { return environment_.transport.has_queue(node); });
+  };
+  overload_watch_.emplace(OverloadWatch::Parts{broker_->admission(), disk_has_queue, link_has_queue});
 }
 
 void Shard::measure_link() {

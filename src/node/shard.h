@@ -70,6 +70,7 @@ class Shard {
 
  private:
   Shard(Node& node, std::uint32_t number, Environment environment);
+  void watch_overload();
   void measure_link();
   void open_background_work();
   void open_text_side();
