@@ -67,11 +67,19 @@ void Problems::add(const Problem& problem) {
     entry.fullness = problem.fullness;
   }
   entry.partitions.add(problem.partitions);
-  for (const auto& [name, rate] : problem.writers) entry.writers[name] += rate;
+  if (problem.kind == ProblemKind::kOverloaded) add_writers(problem.writers);
+}
+
+void Problems::add_writers(const std::map<std::string, double>& writers) {
+  for (const auto& [name, rate] : writers) writers_[name] += rate;
+  const auto overload = std::ranges::find(list_, ProblemKind::kOverloaded, &Problem::kind);
+  if (overload == list_.end()) return;
+  for (const auto& [name, rate] : std::exchange(writers_, {})) overload->writers[name] += rate;
 }
 
 void Problems::add(const Problems& more) {
   for (const Problem& problem : more.list_) add(problem);
+  add_writers(more.writers_);
 }
 
 void Problems::add(ProblemKind kind, std::string_view partition, std::string_view cause, std::string_view advice) {

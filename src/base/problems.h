@@ -70,6 +70,8 @@ class Problems {
   void add(const Problem& problem);
   void add(const Problems& more);
   void add(ProblemKind kind, std::string_view partition, std::string_view cause, std::string_view advice);
+  /// Adds to the writers of the overload, if there is one now or later.
+  void add_writers(const std::map<std::string, double>& writers);
   /// Removes the partition names that `may_see` rejects. The counts stay.
   void keep_names_if(const std::function<bool(std::string_view partition)>& may_see);
 
@@ -81,6 +83,7 @@ class Problems {
   Problem& entry_for(ProblemKind kind, std::string_view cause, std::string_view advice);
 
   std::vector<Problem> list_;
+  std::map<std::string, double> writers_;  // until there is an overload
 };
 
 }  // namespace walrus

@@ -60,7 +60,7 @@ class Controller {
     step_down_ = std::move(step_down);
   }
   /// Before start(). As HealthCheck::watch_processor().
-  void watch_processor(std::function<io::Duration()> used) { health_check_.watch_processor(std::move(used)); }
+  void watch_processor(ProcessorSigns signs) { health_check_.watch_processor(std::move(signs)); }
   /// Before start(). Both outlive the controller.
   void watch_links(const Links& links, const LinkMeter& meter) {
     links_ = &links;
@@ -79,7 +79,6 @@ class Controller {
 
   /// Handles HEARTBEAT messages; false for any other type.
   bool handle(NodeId from, const io::Message& message);
-  std::vector<NodeId> busy_nodes() const { return link_pace_.busy_nodes(); }
   /// The reply to PASSED_TIME.
   Result<io::Message> tell_passed_time() const { return time_.tell(); }
 

@@ -7,9 +7,13 @@ namespace {
 
 using metadata::Degradation;
 
-/// This is longer than the CPU time that a throttled process gets in one scheduling period.
-constexpr auto kProbeDelay = std::chrono::milliseconds(10);
-constexpr auto kLateProbe = std::chrono::milliseconds(40);
+/// A throttled process runs its late heartbeat at the start of a scheduling period. With a fixed delay, the probe might
+/// always fall into the part of the period in which the process still runs.
+constexpr auto kMinProbeDelay = std::chrono::milliseconds(10);
+constexpr std::uint64_t kProbeSpreadMicroseconds = 40'000;
+/// With timers this late on average, a process uses all the processor time that it can get.
+constexpr auto kSaturatedLateness = std::chrono::milliseconds(10);
+constexpr auto kLateProbe = std::chrono::milliseconds(30);
 /// One long pause is no sign of slowness.
 constexpr unsigned kMinLateProbes = 4;
 constexpr int kProbesOfAverage = 8;
@@ -49,25 +53,30 @@ bool HealthCheck::is_full() {
   return full_at_.has_value();
 }
 
-/// Under processor quotas all busy nodes are late by almost a period, however much time each of them gets.
+/// Lateness alone would blame the node with the most work, and under quotas all busy nodes are equally late.
 bool HealthCheck::is_slower_than(MachinePace usual) const {
-  return pace_.lateness >= kSlowerThanOthers * usual.lateness ||
-         (used_ && kSlowerThanOthers * pace_.processor_time < usual.processor_time);
+  const bool knows_both = pace_.processor_time > io::Duration(0) && usual.processor_time > io::Duration(0);
+  if (knows_both) return kSlowerThanOthers * pace_.processor_time < usual.processor_time;
+  return pace_.lateness >= kSlowerThanOthers * usual.lateness;
 }
 
 void HealthCheck::measure_processor() {
-  if (!used_ || (last_used_ && loop_.now() - last_used_->first < limits::kSlowAfter)) return;
-  const std::pair now(loop_.now(), used_());
+  if (!processors_.used || (last_used_ && loop_.now() - last_used_->first < limits::kSlowAfter)) return;
+  const std::pair now(loop_.now(), processors_.used());
   if (const auto before = std::exchange(last_used_, now)) {
     const double seconds = std::chrono::duration<double>(now.first - before->first).count();
-    pace_.processor_time = std::chrono::duration_cast<io::Duration>((now.second - before->second) / seconds);
+    const auto used = std::chrono::duration_cast<io::Duration>((now.second - before->second) / seconds);
+    pace_.processor_time = pace_.lateness >= kSaturatedLateness ? used : processors_.granted();
   }
 }
 
 void HealthCheck::probe() {
-  probe_ = loop_.after(kProbeDelay, [this, begun = loop_.now()] {
-    pace_.lateness += (loop_.now() - begun - kProbeDelay - pace_.lateness) / kProbesOfAverage;
-    is_late_ = loop_.now() - begun >= kLateProbe;
+  if (probe_.armed()) return;
+  const io::Duration delay = kMinProbeDelay + std::chrono::microseconds(loop_.random() % kProbeSpreadMicroseconds);
+  probe_ = loop_.after(delay, [this, begun = loop_.now(), delay] {
+    const io::Duration lateness = loop_.now() - begun - delay;
+    pace_.lateness += (lateness - pace_.lateness) / kProbesOfAverage;
+    is_late_ = lateness >= kLateProbe;
     late_share_ += ((is_late_ ? 1 : 0) - late_share_) / kProbesOfAverage;
     if (is_late_ && late_probes_++ == 0) late_since_ = begun;
     if (!is_late_ && late_share_ < kLateShare) late_probes_ = 0;

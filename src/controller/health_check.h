@@ -15,6 +15,7 @@
 
 #include "base/limits.h"
 #include "base/retry_delay.h"
+#include "controller/processor_signs.h"
 #include "io/loop.h"
 #include "metadata/state/nodes/degradation.h"
 #include "storage/volume.h"
@@ -30,8 +31,9 @@ struct DiskSigns {
 
 /// What a node gets of its machine, on average over the last second.
 struct MachinePace {
-  io::Duration lateness{0};        ///< of its timers
-  io::Duration processor_time{0};  ///< in a second; zero if that is not known
+  io::Duration lateness{0};  ///< of its timers
+  /// That it can get in a second: what it has used if its timers are late, or else what it is granted. Zero: not known.
+  io::Duration processor_time{0};
 };
 
 class HealthCheck {
@@ -39,8 +41,7 @@ class HealthCheck {
   explicit HealthCheck(io::Loop& loop) : loop_(loop) {}
 
   void watch(DiskSigns disk) { disk_ = std::move(disk); }
-  /// `used` tells the processor time of this process so far.
-  void watch_processor(std::function<io::Duration()> used) { used_ = std::move(used); }
+  void watch_processor(ProcessorSigns signs) { processors_ = std::move(signs); }
   void note_slow_link() { note_symptom(metadata::Degradation::kLinkSlow); }
   void announce_stop() { stopping_ = true; }
   /// Call once in each limits::kHeartbeatInterval. `version` is the version of the metadata.
@@ -68,7 +69,7 @@ class HealthCheck {
   unsigned late_probes_ = 0;  // since late_since_
   io::TimePoint late_since_{};
   MachinePace pace_;
-  std::function<io::Duration()> used_;
+  ProcessorSigns processors_;
   std::optional<std::pair<io::TimePoint, io::Duration>> last_used_;
   std::uint64_t version_ = 0;
 };

@@ -26,7 +26,7 @@ constexpr std::size_t kSendersPerCheck = 1'000;
 constexpr Duration kQueueBreak = std::chrono::milliseconds(250);
 constexpr Duration kWindowWatchInterval = std::chrono::seconds(1);
 
-constexpr Duration kRatesFadeAfter = std::chrono::seconds(10);
+constexpr Duration kRatesFadeAfter = std::chrono::seconds(6);
 constexpr std::size_t kMaxGoneNames = 1'000;
 
 /// A stage gets a trial if it keeps the others idle for over half of the time, or for a second without a break.
@@ -85,7 +85,7 @@ void Admission::Sender::leave() {
   if (turn_) admission_->turns_.erase(*std::exchange(turn_, std::nullopt));
   if (admission_->in_turn_ == this) admission_->in_turn_ = nullptr;
   remove(set_aside_ + in_flight_);
-  if (admission_->queue_since_ && recent_bytes_ > 0 && admission_->recent_bytes_of_gone_.size() < kMaxGoneNames) {
+  if (recent_bytes_ > 0 && admission_->recent_bytes_of_gone_.size() < kMaxGoneNames) {
     admission_->recent_bytes_of_gone_[name()] += recent_bytes_;
   }
   std::vector<Sender*>& senders = std::exchange(admission_, nullptr)->senders_;
@@ -133,9 +133,6 @@ void Admission::begin_queue() {
   queued_at_ = loop_.turn_time();
   if (queue_since_) return;
   queue_since_ = queued_at_;
-  counted_since_ = queued_at_;
-  for (Sender* const each : senders_) each->recent_bytes_ = 0;
-  recent_bytes_of_gone_.clear();
   watch_queue();
   on_queue_();
 }
@@ -178,7 +175,6 @@ void Admission::watch_queue() {
     }
     review_given_up_stages();
     follow_stages();
-    fade_rates();
     if (waits_for_stage_ || loop_.turn_time() - queued_at_ < kQueueBreak) return watch_queue();
     queue_since_.reset();
   });

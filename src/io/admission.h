@@ -127,6 +127,7 @@ class Admission final : public Stage {
   Loop& loop() const { return loop_; }
   const DelayWindow& window() const { return window_; }
   std::uint64_t in_flight() const { return in_flight_; }
+  bool is_busy() const { return in_flight_ > 0 || !turns_.empty(); }
   std::size_t waiting() const { return turns_.size(); }
   /// Since when senders have had to wait, apart from short breaks.
   std::optional<TimePoint> queue_since() const { return queue_since_; }
@@ -134,8 +135,10 @@ class Admission final : public Stage {
   bool is_overloaded() const { return queue_since_ && loop_.now() - *queue_since_ >= limits::kSlowAfter; }
   /// `began` runs when queue_since() gets a value.
   void on_queue(std::function<void()> began) { on_queue_ = std::move(began); }
-  /// The bytes a second that the senders have had in the last seconds, by their names. REQUIRES: queue_since().
+  /// The bytes a second that the senders have had in the last seconds, by their names.
   std::map<std::string, double> rates() const;
+  /// For rates(); to be called at least once a second.
+  void fade_rates();
 
  private:
   struct Followed {
@@ -161,7 +164,6 @@ class Admission final : public Stage {
   void review_given_up_stages();
   /// What the stage has done `since` then, as a share of the most that another stage has done.
   double pace_of(const Followed& followed, std::uint64_t Followed::* since) const;
-  void fade_rates();
   void watch_window();
 
   Loop& loop_;
@@ -182,7 +184,7 @@ class Admission final : public Stage {
   std::size_t next_to_check_ = 0;  // of senders_
   std::optional<TimePoint> queue_since_;
   TimePoint queued_at_{};  // when a sender was last seen waiting
-  TimePoint counted_since_{};
+  TimePoint counted_since_ = loop_.now();
   std::map<std::string, std::uint64_t> recent_bytes_of_gone_;  // of senders that have left, by name
   std::function<void()> on_queue_ = [] {};
   Timer queue_watch_;

@@ -1,5 +1,7 @@
 #include "io/slow_lane.h"
 
+#include <algorithm>
+#include <chrono>
 #include <utility>
 
 namespace walrus::io {
@@ -7,6 +9,9 @@ namespace {
 
 /// The pause is the last step's duration divided by this: other clients' requests need several loop iterations.
 constexpr int kPauseDivisor = 4;
+constexpr int kYieldingPauseFactor = 2;
+/// A step may take long because the process was stopped.
+constexpr Duration kMaxYieldingPause = std::chrono::milliseconds(250);
 
 }  // namespace
 
@@ -32,7 +37,10 @@ void SlowLane::step() {
   } else {
     turns_.push_back(connection);
   }
-  if (!turns_.empty()) next_step_ = loop_.after((loop_.now() - begun) / kPauseDivisor, [this] { step(); });
+  if (turns_.empty()) return;
+  const Duration took = loop_.now() - begun;
+  const Duration yielded = must_yield_() ? std::min(kYieldingPauseFactor * took, kMaxYieldingPause) : Duration(0);
+  next_step_ = loop_.after(std::max(took / kPauseDivisor, yielded), [this] { step(); });
 }
 
 }  // namespace walrus::io

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <utility>
 
 #include "io/flow.h"
 #include "io/loop.h"
@@ -18,7 +19,10 @@ class SlowLane {
   /// Does one step; true after the last one.
   using Job = std::move_only_function<bool()>;
 
-  explicit SlowLane(Loop& loop) : loop_(loop) {}
+  /// While `must_yield` says that other work is in flight, the lane takes at most a third of the loop's time.
+  explicit SlowLane(
+      Loop& loop, std::function<bool()> must_yield = [] { return false; })
+      : loop_(loop), must_yield_(std::move(must_yield)) {}
   /// Drops the jobs in the order of their turns. The order of `jobs_` depends on addresses, and a simulation must not.
   ~SlowLane() {
     for (const Connection& connection : turns_) jobs_.erase(connection);
@@ -45,6 +49,7 @@ class SlowLane {
   void step();
 
   Loop& loop_;
+  const std::function<bool()> must_yield_;
   std::map<Connection, std::deque<Job>, std::owner_less<>> jobs_;  // no queue is empty
   std::deque<Connection> turns_;                                   // the keys of jobs_, in turn order
   Timer next_step_;

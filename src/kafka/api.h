@@ -104,6 +104,7 @@ struct Context {
   std::function<void(QuorumDone)> query_quorum = {};  ///< calls back on `loop`
   std::function<DiskSpace()> disk_space = [] { return DiskSpace(); };
   std::function<bool()> is_overloaded = [] { return false; };         ///< the shard's writers wait
+  std::function<bool()> has_writes = [] { return false; };            ///< in flight on the shard
   std::shared_ptr<Counters> counters = std::make_shared<Counters>();  ///< of the shard; never null
   /// The number of partitions in all fetch sessions of the shard.
   std::shared_ptr<std::size_t> session_partitions = std::make_shared<std::size_t>(0);
@@ -116,7 +117,7 @@ struct Context {
   std::shared_ptr<SentAway> sent_away = std::make_shared<SentAway>();  ///< of the node
   const io::ShardDirectory<const Context>* shards = nullptr;           ///< of the node; may be null
   /// For large Metadata responses. In `slow_lane`, a storm of them would delay writes.
-  std::unique_ptr<io::SlowLane> metadata_lane = std::make_unique<io::SlowLane>(loop);
+  std::unique_ptr<io::SlowLane> metadata_lane = std::make_unique<io::SlowLane>(loop, has_writes);
   /// The requests in flight, other than Produce, Fetch and those below. Never null.
   std::unique_ptr<io::FlowSet> flows = std::make_unique<io::FlowSet>();
   /// JoinGroup and SyncGroup, which may wait for minutes. The coordinator's budget limits them. Never null.

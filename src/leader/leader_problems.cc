@@ -60,7 +60,8 @@ void report_problems(const PartitionLeader& leader, const metadata::View& view, 
   if (is_slow(view, leader.context_.options.self)) return;
   // Under overload a sound replica falls behind for moments, until writers wait for it again.
   const bool is_recent = leader.context_.loop.now() - replicas.lagging_since() < kProblemAfter;
-  if (is_recent && leader.context_.writes.queue_since()) return;
+  const bool is_overloaded = leader.context_.options.node_overload->lasts(leader.context_.loop.now());
+  if (is_recent && (is_overloaded || leader.context_.writes.queue_since())) return;
   const std::vector<NodeId> holders = replicas.holders();
   for (const NodeId node : replicas.lagging()) {
     if (!view.is_up(node) || std::ranges::count(holders, node) > 0) continue;

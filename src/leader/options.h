@@ -11,6 +11,7 @@
 #include "base/limits.h"
 #include "base/sync_policy.h"
 #include "io/loop.h"
+#include "io/node_overload.h"
 
 namespace walrus::leader {
 
@@ -38,7 +39,8 @@ struct LeaderOptions {
   io::Duration producer_life = limits::kKafkaProducerLife;
   /// Set when the disk of this node lags behind those of its followers. The node's shards share it; may be null.
   std::shared_ptr<std::atomic<bool>> disk_lags = {};
-  std::shared_ptr<Counters> counters = std::make_shared<Counters>();  ///< of the shard; never null
+  std::shared_ptr<io::NodeOverload> node_overload = std::make_shared<io::NodeOverload>();  ///< never null
+  std::shared_ptr<Counters> counters = std::make_shared<Counters>();                       ///< of the shard; never null
   /// Runs a task on the shard's helper thread, which compresses. Without it the loop does that, as in the simulator.
   std::function<void(io::Task)> helper = {};
 

@@ -13,7 +13,6 @@
 #include "metadata/state/nodes/placement.h"
 #include "node/disk_report.h"
 #include "node/node_table.h"
-#include "node/overload_watch.h"
 #include "node/quorum_query.h"
 #include "node/shard.h"
 #include "peer.pb.h"
@@ -61,6 +60,7 @@ Node::Node(Options options, io::Loop& loop, io::Disk& disk, io::Transport& trans
       transport_(transport),
       survey_(loop, options_.shards, std::bind_front(&Node::ask_for_problems, this)) {
   options_.leader.disk_lags = std::make_shared<std::atomic<bool>>(false);
+  options_.leader.node_overload = std::make_shared<io::NodeOverload>();
   options_.engine.volume =
       std::make_shared<storage::Volume>(disk, options_.directory, options_.disk_reserve_bytes, options_.wal_volume);
   options_.engine.scheduler = std::make_shared<io::DiskScheduler>(options_.disk);
@@ -181,7 +181,7 @@ void Node::start() {
   controller_->watch(
       {.space = [this] { return volume().available(); }, .lags = options_.leader.disk_lags, .fails = &disk_fails_},
       [this](NodeId to) { metadata_->step_down(to); });
-  controller_->watch_processor(options_.processor_time);
+  controller_->watch_processor(options_.processors);
   controller_->watch_links(links_->all(), *link_meter_);
   controller_->start();
   disk_report_.start(report_disk_use(loop_, metadata_->client(), volume(), id()));
@@ -220,7 +220,6 @@ io::Flow<> Node::flush_witnesses() {
 void Node::find_problems(PartitionCount led, ProblemSurvey::Done done) {
   survey_.get([this, led = std::move(led), done = std::move(done)](Problems problems) mutable {
     add_own_problems(led, problems);
-    name_busy_nodes(controller_->busy_nodes(), problems);
     done(std::move(problems));
   });
 }

@@ -4,10 +4,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <string>
 
 #include "base/limits.h"
+#include "controller/processor_signs.h"
 #include "io/disk_scheduler.h"
 #include "kafka/api.h"
 #include "leader/options.h"
@@ -31,7 +31,7 @@ struct Options {
   std::size_t cleaner_map_bytes = limits::kKeyMapBytes;
   std::uint64_t cleaned_segment_bytes = limits::kCleanedSegmentBytes;
   std::uint64_t evict_above_percent = 100;  ///< the disk usage above which a node with a bucket evicts segments
-  std::function<io::Duration()> processor_time = {};  ///< that the process has used so far; may be empty
+  controller::ProcessorSigns processors = {};
 };
 
 }  // namespace walrus::node

@@ -1,6 +1,6 @@
 #include "node/overload_watch.h"
 
-#include <fmt/ranges.h>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <chrono>
@@ -19,9 +19,6 @@ constexpr double kSampleWeight = 0.02;
 /// A loop that has idle time runs its timers sooner.
 constexpr auto kLateTimer = std::chrono::milliseconds(5);
 constexpr double kFullShare = 0.25;
-constexpr std::string_view kMoreCores = "give the nodes more cores, or send larger batches";
-/// Writers that wait for their responses let a long queue end now and then. The overload goes on.
-constexpr auto kLongestBreak = std::chrono::seconds(2);
 
 Problem overload_of(std::string_view resource, std::string_view remedy, double fullness) {
   return {.kind = ProblemKind::kOverloaded,
@@ -34,17 +31,30 @@ Problem overload_of(std::string_view resource, std::string_view remedy, double f
 }  // namespace
 
 OverloadWatch::OverloadWatch(Parts parts) : parts_(std::move(parts)) {
-  parts_.admission.on_queue([this] {
-    if (!overloaded_at_ || loop_.now() - *overloaded_at_ > kLongestBreak) {
-      full_ = {};
-      overloaded_since_ = loop_.now();
-    }
-    sample_later();
-  });
+  parts_.admission.on_queue([this] { begin_sampling(); });
 }
 
 OverloadWatch::~OverloadWatch() {
   parts_.admission.on_queue([] {});
+}
+
+void OverloadWatch::tick(bool is_late) {
+  parts_.admission.fade_rates();
+  is_late_ = is_late;
+  if (is_late) begin_sampling();
+}
+
+bool OverloadWatch::is_in_overload() const {
+  return overloaded_at_ && loop_.now() - *overloaded_at_ <= io::NodeOverload::kLongestBreak;
+}
+
+void OverloadWatch::begin_sampling() {
+  if (timer_.armed()) return;
+  if (!is_in_overload()) {
+    full_ = {};
+    overloaded_since_ = loop_.now();
+  }
+  sample_later();
 }
 
 void OverloadWatch::sample_later() {
@@ -52,7 +62,7 @@ void OverloadWatch::sample_later() {
       kMinSampleInterval + std::chrono::microseconds(loop_.random() % kSampleSpreadMicroseconds);
   timer_ = loop_.after(interval, [this, due = loop_.now() + interval] {
     sample(loop_.now() - due);
-    if (parts_.admission.queue_since()) sample_later();
+    if (parts_.admission.queue_since() || is_late_) sample_later();
   });
 }
 
@@ -60,31 +70,26 @@ void OverloadWatch::sample_later() {
 void OverloadWatch::sample(io::Duration lateness) {
   const auto note = [](double& share, bool is_full) { share += kSampleWeight * ((is_full ? 1 : 0) - share); };
   const bool is_late = lateness >= kLateTimer;
-  if (parts_.admission.is_overloaded()) overloaded_at_ = loop_.now();
+  if (parts_.admission.is_overloaded() || is_late_) {
+    overloaded_at_ = loop_.now();
+    parts_.node->note(loop_.now());
+  }
   note(full_.processor, is_late);
   note(full_.disk, !is_late && parts_.disk_has_queue());
   note(full_.network, !is_late && parts_.link_has_queue());
 }
 
 void OverloadWatch::report(Problems& problems) const {
-  if (!parts_.admission.queue_since() || loop_.now() - overloaded_since_ < kProblemAfter) return;
+  if (parts_.node->lasts(loop_.now())) problems.add_writers(parts_.admission.rates());
+  if (!is_in_overload() || *overloaded_at_ - overloaded_since_ < kProblemAfter) return;
   const double fullest = std::max({full_.processor, full_.disk, full_.network, kFullShare});
   Problem problem = overload_of("other nodes", "look at those nodes' disks, processors and links", fullest);
   if (fullest == full_.network)
     problem = overload_of("its links to other nodes", "give the nodes more bandwidth", fullest);
   if (fullest == full_.disk) problem = overload_of("its disk", "give the nodes faster disks", fullest);
-  if (fullest == full_.processor) problem = overload_of("its processors", kMoreCores, fullest);
-  problem.writers = parts_.admission.rates();
+  if (fullest == full_.processor)
+    problem = overload_of("its processors", "give the nodes more cores, or send larger batches", fullest);
   problems.add(problem);
-}
-
-void name_busy_nodes(const std::vector<NodeId>& busy_nodes, Problems& problems) {
-  const auto waits_for_others = [](const Problem& one) {
-    return one.kind == ProblemKind::kOverloaded && one.fullness <= kFullShare;
-  };
-  if (busy_nodes.empty() || std::ranges::none_of(problems.list(), waits_for_others)) return;
-  problems.add(
-      overload_of(fmt::format("the processors of node {}", fmt::join(busy_nodes, " and node ")), kMoreCores, 1));
 }
 
 }  // namespace walrus::node

@@ -1,14 +1,15 @@
 // Tells the operator when a shard's writers have had to wait for a while: which resource is full, and who writes most.
-// It samples the resources only while the shard's admission has a queue. Loop thread of the shard.
+// It samples the resources only while the shard's admission has a queue, or its loop is late: with a full processor,
+// writers may wait in their sockets without any other queue. Loop thread of the shard.
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
-#include <vector>
 
-#include "base/ids.h"
 #include "base/problems.h"
 #include "io/admission.h"
+#include "io/node_overload.h"
 
 namespace walrus::node {
 
@@ -18,12 +19,15 @@ class OverloadWatch {
     io::Admission& admission;  ///< outlives the watch
     std::function<bool()> disk_has_queue;
     std::function<bool()> link_has_queue;
+    std::shared_ptr<io::NodeOverload> node;
   };
   explicit OverloadWatch(Parts parts);
   ~OverloadWatch();
   OverloadWatch(const OverloadWatch&) = delete;
   OverloadWatch& operator=(const OverloadWatch&) = delete;
 
+  /// To be called several times a second. `is_late`: the shard stores records, and its timers are often late.
+  void tick(bool is_late);
   void report(Problems& problems) const;
 
  private:
@@ -34,6 +38,8 @@ class OverloadWatch {
     double network = 0;
   };
 
+  void begin_sampling();
+  bool is_in_overload() const;
   void sample_later();
   void sample(io::Duration lateness);
 
@@ -41,12 +47,9 @@ class OverloadWatch {
   io::Loop& loop_ = parts_.admission.loop();
   Shares full_;
   io::TimePoint overloaded_since_{};
-  std::optional<io::TimePoint> overloaded_at_;  // the last sample during a long queue
+  std::optional<io::TimePoint> overloaded_at_;  // the last sample during a long queue, or while the loop was late
+  bool is_late_ = false;
   io::Timer timer_;
 };
-
-/// If a node's writers wait for other nodes, adds that the processors of `busy_nodes` are full. Such a node reports
-/// nothing itself unless its own writers wait.
-void name_busy_nodes(const std::vector<NodeId>& busy_nodes, Problems& problems);
 
 }  // namespace walrus::node

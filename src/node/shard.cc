@@ -90,11 +90,13 @@ void Shard::watch_overload() {
     return std::ranges::any_of(std::views::keys(view->nodes()),
                                [this](NodeId node) { return environment_.transport.has_queue(node); });
   };
-  overload_watch_.emplace(OverloadWatch::Parts{broker_->admission(), disk_has_queue, link_has_queue});
+  overload_watch_.emplace(
+      OverloadWatch::Parts{broker_->admission(), disk_has_queue, link_has_queue, node_.options_.leader.node_overload});
 }
 
 void Shard::measure_link() {
   const auto tell_node = [this](controller::LinkLoad load) {
+    overload_watch_->tick(load.is_late && store_->written_at() > environment_.loop.now() - limits::kSlowAfter);
     node_.loop_.post([meter = node_.link_meter_, shard = number_, load = std::move(load)] { meter->set(shard, load); });
   };
   link_sampler_.emplace(
@@ -232,6 +234,7 @@ void Shard::open_kafka_side() {
                                 .query_quorum = quorum,
                                 .disk_space = disk_space,
                                 .is_overloaded = [this] { return broker_->admission().is_overloaded(); },
+                                .has_writes = [this] { return broker_->admission().is_busy(); },
                                 .counters = counters_,
                                 .sent_away = node_.sent_away_,
                                 .shards = &node_.kafka_contexts_});

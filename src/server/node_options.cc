@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 
+#include "server/process_limits.h"
 #include "server/wal_directory.h"
 #include "stats/process.h"
 #include "storage/shard_store.h"
@@ -54,7 +55,7 @@ node::Options node_options(const Config& config, io::Disk& disk, const Uuid& dis
           .scrub_interval = config.scrub_interval,
           .cleaner_map_bytes = config.cleaner_map_bytes,
           .evict_above_percent = config.evict_above_percent,
-          .processor_time = stats::processor_time};
+          .processors = {stats::processor_time, own_processor_grant()}};
 }
 
 metadata::MetadataServiceOptions metadata_options(const Config& config, const std::string& peer_address,

@@ -45,14 +45,6 @@ bool LinkPace::evaluate(const LinkLoad& load, io::TimePoint now) {
   return now - *slow_since_ >= kSlowAfter;
 }
 
-std::vector<NodeId> LinkPace::busy_nodes() const {
-  std::vector<NodeId> busy;
-  for (const auto& [node, heard] : others_) {
-    if (heard.report.is_late) busy.push_back(node);
-  }
-  return busy;
-}
-
 /// Clients may fill this link, so their bytes count against the finding. They prove nothing about another link, since
 /// they may be on that node's machine, or only in its socket buffers.
 bool LinkPace::is_slow(Direction direction, bool is_full) {

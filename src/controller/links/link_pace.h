@@ -34,8 +34,6 @@ class LinkPace {
   /// Call once in each limits::kHeartbeatInterval. True while the link is slow.
   bool evaluate(const LinkLoad& load, io::TimePoint now);
   const PaceReport& report() const { return own_; }
-  /// The other nodes on which a shard's processor is full.
-  std::vector<NodeId> busy_nodes() const;
 
  private:
   using Direction = std::uint64_t io::LinkBytes::*;

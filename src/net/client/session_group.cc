@@ -29,6 +29,12 @@ void run_after(asio::steady_timer& timer, asio::steady_timer::duration delay, au
   });
 }
 
+std::unique_ptr<io::SlowLane> make_handshake_lane(const SessionOptions& options) {
+  if (options.loop == nullptr) return nullptr;
+  return std::make_unique<io::SlowLane>(
+      *options.loop, [writes = options.admission] { return writes != nullptr && writes->is_busy(); });
+}
+
 }  // namespace
 
 SessionGroup::SessionGroup(asio::io_context& context, SessionOptions options, std::shared_ptr<ConnectionCount> count)
@@ -38,8 +44,8 @@ SessionGroup::SessionGroup(asio::io_context& context, SessionOptions options, st
       read_buffer_(limits::kClientReadBytes),
       large_frames_(options.max_large_frames_bytes),
       response_budget_(options.max_reply_bytes, kMaxInProgressBytes),
-      new_handshakes_(options.loop != nullptr ? std::make_unique<io::SlowLane>(*options.loop) : nullptr),
-      begun_handshakes_(options.loop != nullptr ? std::make_unique<io::SlowLane>(*options.loop) : nullptr),
+      new_handshakes_(make_handshake_lane(options)),
+      begun_handshakes_(make_handshake_lane(options)),
       sweep_timer_(context),
       budget_timer_(context),
       goodbye_timer_(context),

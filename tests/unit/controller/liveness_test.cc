@@ -93,7 +93,7 @@ TEST(HealthCheck, FindsTheSmallerProcessorQuotaAmongNodesThatAreAllLate) {
     io::SimLoop& loop = world.make_loop("node");
     io::Duration used{0};
     HealthCheck check(loop);
-    check.watch_processor([&] { return used; });
+    check.watch_processor({[&] { return used; }, [quota] { return 10 * quota; }});
     Degradation found{};
     for (int period = 0; period < 25; ++period) {
       found = check.evaluate(1, {.lateness = 80ms, .processor_time = 150ms});
@@ -102,6 +102,31 @@ TEST(HealthCheck, FindsTheSmallerProcessorQuotaAmongNodesThatAreAllLate) {
       loop.resume();
       world.run_for(quota);
       used += quota;
+    }
+    EXPECT_EQ(found, expected);
+  }
+}
+
+TEST(HealthCheck, ANodeWithMoreWorkAndTheSameQuotaIsNotTooSlow) {
+  for (const auto& [quota_of_others, expected] :
+       {std::pair(100ms, Degradation::kNone), {2'000ms, Degradation::kStarved}}) {
+    io::SimWorld world(1);
+    io::SimLoop& loop = world.make_loop("node");
+    io::Duration used{0};
+    HealthCheck idle(world.make_loop("other"));
+    idle.watch_processor({[] { return 0ms; }, [quota_of_others] { return quota_of_others; }});
+    HealthCheck check(loop);
+    check.watch_processor({[&] { return used; }, [] { return 100ms; }});
+    Degradation found{};
+    for (int period = 0; period < 25; ++period) {
+      idle.evaluate(1);
+      found = check.evaluate(1, idle.pace());
+      world.run_for(10ms);
+      used += 10ms;
+      loop.pause();
+      world.run_for(90ms);
+      loop.resume();
+      world.run_ready();
     }
     EXPECT_EQ(found, expected);
   }

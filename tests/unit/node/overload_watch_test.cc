@@ -3,9 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "io/sim/sim_loop.h"
 
@@ -42,18 +42,19 @@ class OverloadWatchTest : public testing::Test {
     backfill_.reset();
     world_.run_for(time);
   }
-  std::string warning(const std::vector<NodeId>& busy_nodes = {}) const {
+  std::string warning() const {
     Problems problems;
     watch_.report(problems);
-    name_busy_nodes(busy_nodes, problems);
     return problems.list().empty() ? "" : problems.list().front().text();
   }
 
   io::SimWorld world_{1};
-  io::Admission admission_{world_.make_loop("shard"), {.target = 100ms, .max_bytes = limits::kMiB}};
+  io::SimLoop& loop_ = world_.make_loop("shard");
+  io::Admission admission_{loop_, {.target = 100ms, .max_bytes = limits::kMiB}};
   bool disk_has_queue_ = false;
   bool link_has_queue_ = false;
-  OverloadWatch watch_{{admission_, [this] { return disk_has_queue_; }, [this] { return link_has_queue_; }}};
+  const std::shared_ptr<io::NodeOverload> node_ = std::make_shared<io::NodeOverload>();
+  OverloadWatch watch_{{admission_, [this] { return disk_has_queue_; }, [this] { return link_has_queue_; }, node_}};
   std::optional<Backfill> backfill_;
 };
 
@@ -64,6 +65,8 @@ TEST_F(OverloadWatchTest, WarnsFromTheFifthSecondUntilTheLoadEnds) {
   overload_for(2s);
   EXPECT_THAT(warning(), HasSubstr("writers wait for its disk. The heaviest: backfill"));
   rest_for(1s);
+  EXPECT_NE(warning(), "");
+  rest_for(2s);
   EXPECT_EQ(warning(), "");
 }
 
@@ -82,15 +85,28 @@ TEST_F(OverloadWatchTest, CountsAnewAfterALongBreak) {
   EXPECT_EQ(warning(), "");
 }
 
-TEST_F(OverloadWatchTest, NamesBusyNodesOnlyIfNoOwnResourceIsFull) {
-  EXPECT_EQ(warning({NodeId(2)}), "");
-  overload_for(6s);
-  EXPECT_THAT(warning(), HasSubstr("writers wait for other nodes"));
-  EXPECT_THAT(warning({NodeId(2), NodeId(3)}),
-              HasSubstr("the processors of node 2 and node 3. The heaviest: backfill"));
-  disk_has_queue_ = true;
-  overload_for(2s);
-  EXPECT_THAT(warning({NodeId(2)}), HasSubstr("writers wait for its disk"));
+TEST_F(OverloadWatchTest, NamesAFullProcessorWithoutAQueue) {
+  loop_.set_task_time(20ms);
+  std::function<void()> work = [&] { loop_.post(work); };
+  work();
+  watch_.tick(true);
+  world_.run_for(6s);
+  EXPECT_THAT(warning(), HasSubstr("writers wait for its processors"));
+  watch_.tick(false);
+  world_.run_for(3s);
+  EXPECT_EQ(warning(), "");
+}
+
+TEST_F(OverloadWatchTest, CountsTheWritersOfShardsWithoutAQueue) {
+  const Backfill backfill(admission_);
+  Problems of_shard;
+  node_->note(loop_.now());
+  watch_.report(of_shard);
+  EXPECT_TRUE(of_shard.list().empty());
+  Problems of_node;
+  of_node.add(of_shard);
+  of_node.add({ProblemKind::kOverloaded, "another shard is overloaded", "Wait."});
+  EXPECT_THAT(of_node.list().front().text(), HasSubstr("The heaviest: backfill"));
 }
 
 }  // namespace

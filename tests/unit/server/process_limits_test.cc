@@ -32,6 +32,14 @@ TEST_F(CgroupLimits, InVersion2TheLowestOfAGroupAndItsAncestorsCounts) {
   EXPECT_EQ(of(""), ProcessLimits());
 }
 
+TEST_F(CgroupLimits, AGrantOfProcessorTimeFollowsTheQuota) {
+  write("pods/cpu.max", "max 100000");
+  const auto granted = processor_grant("0::/pods\n", (root_ / ".").string(), 2);
+  EXPECT_EQ(granted(), std::chrono::seconds(2));
+  write("pods/cpu.max", "25000 100000");
+  EXPECT_EQ(granted(), std::chrono::milliseconds(250));
+}
+
 TEST_F(CgroupLimits, InVersion1AContainerSeesItsOwnGroupAsTheRoot) {
   write("cpu,cpuacct/cpu.cfs_quota_us", "400000");
   write("cpu,cpuacct/cpu.cfs_period_us", "100000");
