@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <system_error>
 #include <unistd.h>
 #include <utility>
 
@@ -20,6 +19,7 @@ using namespace std::chrono_literals;
 
 constexpr unsigned kMaxRefusals = 2;                      // in a row, before another node is asked
 constexpr std::chrono::milliseconds kMaxServerWait = 5s;  // a server that finds no leader replies within this time
+constexpr auto kPauseWithoutDescriptors = 5ms;
 
 void clear(int descriptor) {
   std::uint64_t ignored = 0;
@@ -38,12 +38,7 @@ thread_local const Channel* Channel::running = nullptr;
 bool Channel::on_thread_of(const void* owner) { return running != nullptr && running->owner_ == owner; }
 
 Channel::Channel(Options options, const void* owner)
-    : owner_(owner),
-      may_leave_(options.endpoints.size() > 1),
-      connection_(std::move(options)),
-      woken_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
-      timer_(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)) {
-  WALRUS_ASSERT(woken_ >= 0 && timer_ >= 0, std::generic_category().message(errno));
+    : owner_(owner), may_leave_(options.endpoints.size() > 1), connection_(std::move(options)) {
   thread_ = std::thread([this] { run(); });
 }
 
@@ -53,8 +48,8 @@ Channel::~Channel() {
   do {
     fail_all();
   } while (!posted_.empty());
-  ::close(woken_);
-  ::close(timer_);
+  if (woken_ >= 0) ::close(woken_);
+  if (timer_ >= 0) ::close(timer_);
 }
 
 void Channel::stop() {
@@ -72,7 +67,7 @@ void Channel::join() {
 
 void Channel::wake() const {
   const std::uint64_t one = 1;
-  while (::write(woken_, &one, sizeof(one)) < 0 && errno == EINTR) {
+  while (woken_ >= 0 && ::write(woken_, &one, sizeof(one)) < 0 && errno == EINTR) {
   }
 }
 
@@ -123,8 +118,8 @@ void Channel::post_after_calls(std::move_only_function<void()> work) {
 
 void Channel::run() {
   running = this;
-  const std::array also{woken_, timer_};
   while (take_posted()) {
+    const bool can_wait = open_descriptors();  // before the socket, and before the look at posted_
     run_due();
     expire();
     send_waiting();
@@ -134,8 +129,12 @@ void Channel::run() {
       if (stop_ || !posted_.empty()) continue;
     }
     if (!waiting_.empty() && can_send() && (!leaving() || in_flight_.empty())) continue;
+    if (!can_wait) {
+      std::this_thread::sleep_for(kPauseWithoutDescriptors);
+      continue;
+    }
     arm();
-    connection_.wait_ready(also);
+    connection_.wait_ready(std::array{woken_.load(), timer_});
     clear(woken_);
     clear(timer_);
   }
@@ -193,6 +192,12 @@ void Channel::expire() {
 }
 
 /// Sets the timer to the earliest entry of later_ or the next deadline of a call, whichever comes first.
+bool Channel::open_descriptors() {
+  if (woken_ < 0) woken_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+  if (timer_ < 0) timer_ = ::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
+  return woken_ >= 0 && timer_ >= 0;
+}
+
 void Channel::arm() {
   itimerspec when{};
   const auto due = later_.empty() ? expiry_ : std::min(expiry_, later_.front().when);

@@ -13,6 +13,7 @@
 // calls that are submitted after that, on its own thread.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <deque>
@@ -101,14 +102,16 @@ class Channel {
   void retry(Call call, const Error& error);
   static void give_up(Call call, Error error);
   void fail_all();
+  /// False while the process has no file descriptors left.
+  bool open_descriptors();
   void arm();
   void wake() const;
 
   const void* const owner_;
   const bool may_leave_;  // there are other addresses
   Connection connection_;
-  int woken_ = -1;  // eventfd
-  int timer_ = -1;  // timerfd
+  std::atomic<int> woken_ = -1;  // eventfd
+  int timer_ = -1;               // timerfd
   // Used only by the channel's thread:
   std::deque<Call> waiting_;
   std::deque<Call> in_flight_;
