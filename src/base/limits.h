@@ -1,4 +1,5 @@
-// Every bound in one place. For a limit that users can configure, this is the default.
+// Every bound in one place, except those that depend on the memory (memory_pools.h). For a limit that users can
+// configure, this is the default.
 #pragma once
 
 #include <chrono>
@@ -17,9 +18,9 @@ inline constexpr std::size_t kMaxFrameBytes = 64 * kKiB;  ///< default of --max-
 /// An oversize frame up to this size is skipped; a longer one closes the connection.
 inline constexpr std::size_t kMaxSkippedFrameBytes = 16 * kMiB;
 inline constexpr std::size_t kMaxTopicNameBytes = 249;              ///< as in Kafka
-inline constexpr std::size_t kMaxNegotiatedFrameBytes = 64 * kMiB;  ///< max of HELLO's max_frame=
-/// Total size of the frames above kMaxFrameBytes that a shard reads at a time.
-inline constexpr std::size_t kMaxLargeFramesBytes = 256 * kMiB;
+inline constexpr std::size_t kMaxNegotiatedFrameBytes = 64 * kMiB;  ///< max of HELLO's max_frame=, with enough memory
+/// The largest request on a node with little memory. A record of the largest size fits.
+inline constexpr std::size_t kMinMaxRequestBytes = 17 * kMiB;
 /// Bytes per second; a slower large frame yields its memory to waiting ones.
 inline constexpr std::size_t kSlowestLargeFrame = 256 * kKiB;
 inline constexpr std::size_t kMaxRecordBytes = 16 * kMiB;     ///< key, value and headers together
@@ -30,9 +31,15 @@ inline constexpr std::size_t kMaxPipelinedRequests = 8192;   ///< per connection
 inline constexpr std::size_t kMaxPipelinedBytes = 4 * kMiB;  ///< request and reply bytes held per connection
 /// Requests in flight on one shard, other than writes and reads of records. Those of closed connections count, too.
 inline constexpr std::size_t kMaxRequestFlows = 100'000;
-inline constexpr std::size_t kMaxClientBytes = 256 * kMiB;  ///< request and reply bytes of all a shard's connections
 /// Each connection may buffer this much, however much the other connections use.
 inline constexpr std::size_t kFairClientBytes = 64 * kKiB;
+/// Replaces kFairClientBytes, kClientReadBytes and kMaxFrameBytes while a shard's connections have too many buffers.
+inline constexpr std::size_t kTightClientBytes = 4 * kKiB;
+/// What a connection without TLS takes in the node and in the kernel, with kTightClientBytes of input.
+inline constexpr std::size_t kConnectionBytes = 12 * kKiB;
+inline constexpr std::size_t kTlsConnectionBytes = 48 * kKiB;  ///< the same with TLS, also during its handshake
+/// What a batch of a Produce takes besides its bytes, until the response.
+inline constexpr std::size_t kBatchOverheadBytes = 1 * kKiB;
 inline constexpr std::size_t kClientReadBytes = 128 * kKiB;  ///< read buffer, one per shard
 /// A shard admits as many writes as it completes in this time; the others wait in their sockets.
 inline constexpr auto kWriteDelayTarget = 100ms;
@@ -103,7 +110,6 @@ inline constexpr std::size_t kWalSmallWrite = 16 * kKiB;
 inline constexpr std::size_t kWalLoopWrite = 64 * kKiB;
 inline constexpr std::size_t kWalMaxGroups = 64;  ///< groups of appends being written or waiting for a sync
 inline constexpr std::size_t kWalMaxWriteBytes = 1 * kMiB;
-inline constexpr std::size_t kWalMaxQueuedBytes = 64 * kMiB;      ///< per shard; at this bound producers wait
 inline constexpr std::size_t kWalSpareFiles = 2;                  ///< pre-written files kept for reuse, per shard
 inline constexpr std::size_t kWalBusySpareFiles = 16;             ///< replaces kWalSpareFiles while the WAL is busy
 inline constexpr std::size_t kWalMaxLiveFiles = 64;               ///< per shard; then the WAL accepts no more
@@ -124,8 +130,6 @@ inline constexpr int kWalErasePauseFactor = 30;
 inline constexpr auto kWalMarkDelay = 100ms;          ///< from a burst's last write to the mark that says it is durable
 inline constexpr auto kStorageRetryInterval = 500ms;  ///< between two checks for space on a full disk
 inline constexpr std::size_t kMaxUnwrittenBytes = 16 * kMiB;  ///< durable but not yet in segment files, per shard
-/// Replaces kMaxUnwrittenBytes when the disk is slow; at this bound producers wait.
-inline constexpr std::size_t kMaxUnwrittenStalledBytes = 96 * kMiB;
 /// A segment is written out when this much of it is unwritten.
 inline constexpr std::size_t kSegmentWriteBytes = 768 * kKiB;
 /// From this size on the whole blocks of a write bypass the page cache.
@@ -138,7 +142,6 @@ inline constexpr std::size_t kSegmentWorthSyncBytes = 512 * kKiB;
 inline constexpr std::size_t kWalMaxKeptFiles = 8;
 inline constexpr std::size_t kSegmentReadBytes = 1 * kMiB;       ///< max size of one read of a file
 inline constexpr std::size_t kSegmentReadAheadBytes = 1 * kMiB;  ///< read ahead for a sequential reader
-inline constexpr std::size_t kReadCacheBytes = 32 * kMiB;        ///< per shard
 inline constexpr auto kReadCacheLife = 5s;                       ///< lifetime of a chunk in the read cache
 inline constexpr auto kReadAheadReservation = 250ms;  ///< how long a chunk that was read ahead is safe from eviction
 /// With at least this number of small files or directories, a stop and a recovery sync them together.
@@ -160,9 +163,7 @@ inline constexpr std::uint64_t kMaxSegmentEntriesSetting = 1'000'000'000;  ///< 
 
 // The Kafka protocol.
 inline constexpr std::size_t kMaxKafkaFrameBytes = 64 * kMiB;  ///< of a request; a longer one closes the connection
-inline constexpr std::size_t kMaxDecompressedBatchBytes = 32 * kMiB;  ///< of a compressed batch, once decompressed
-/// Total size of the batches that a shard decompresses for readers.
-inline constexpr std::size_t kMaxDecompressedBytes = 64 * kMiB;
+inline constexpr std::size_t kMaxDecompressedBatchBytes = 32 * kMiB;     ///< of a compressed batch, once decompressed
 inline constexpr std::size_t kMaxDecompressedRequestBytes = 256 * kMiB;  ///< of all batches of one Produce
 inline constexpr std::size_t kMaxRequestItems = 20'000;  ///< topics, groups, users or ACLs that a request is about
 /// Max length of a topic name in a request, even an unknown one.
@@ -191,9 +192,7 @@ inline constexpr std::size_t kMaxProducers = 65'536;
 /// Max named producers that a partition remembers; it forgets the one silent for longest.
 inline constexpr std::size_t kMaxPartitionProducers = 1'024;
 inline constexpr std::size_t kMaxKafkaProducers = 100'000;  ///< max Kafka producers of a partition
-/// Max Kafka producers of all partitions that a shard leads.
-inline constexpr std::size_t kMaxShardKafkaProducers = 250'000;
-/// Each partition may have this many Kafka producers, even at kMaxShardKafkaProducers.
+/// Each partition may have this many Kafka producers, even when the shard has its limit.
 inline constexpr std::size_t kMinKafkaProducers = 32;
 inline constexpr auto kKafkaProducerLife = 24h;  ///< default of --producer-id-expiration-ms, as in Kafka
 /// Replaces kKafkaProducerLife near a bound on producers; above clients' default retry time.
@@ -342,7 +341,6 @@ inline constexpr std::size_t kMaxSourceBrokers = 512;
 inline constexpr std::size_t kMaxSourceResponseBytes = 64 * kMiB;
 inline constexpr std::size_t kMaxSourceElements = 1'000'000;       ///< of all arrays of a response
 inline constexpr std::uint64_t kMaxSourceGap = 1'000'000'000'000;  ///< offsets in a row without a record
-inline constexpr std::size_t kMirrorBytesInFlight = 32 * kMiB;     ///< appended but not committed, per shard
 inline constexpr std::chrono::milliseconds kMirrorRefresh = 30s;   ///< default of a mirror's refresh_ms
 inline constexpr std::chrono::milliseconds kMirrorOffsetsInterval = 5s;
 inline constexpr std::chrono::milliseconds kLongestPromotion = 1min;    ///< max duration, after its verification

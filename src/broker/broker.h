@@ -95,9 +95,10 @@ class Broker {
   PartitionTails& tails() { return tails_; }
   /// The partitions whose open segment this node leads.
   const leader::LeaderTable& leaders() const { return leaders_; }
-  /// This shard's replicas of segments that other nodes lead.
   /// For the writes that this shard takes from clients, to any partition.
   io::Admission& admission() { return admission_; }
+  const Compressor& compressor() const { return compressor_; }
+  /// This shard's replicas of segments that other nodes lead.
   replication::ReplicaTable& replicas() { return replicas_; }
   producers::ShardProducers& producers() { return producers_; }
   sealed::SealedReader& sealed_reader() { return reader_; }
@@ -161,8 +162,8 @@ class Broker {
   transactions::Coordinator transactions_{loop_, metadata_, transaction_changes_};
   leader::SealRequests seals_;
   PutBatchPool put_batches_;  // outlives the leaders, which fail their batches when destroyed
-  Compressor compressor_{loop_, options_.helper};
-  io::Admission admission_{loop_, {.target = limits::kWriteDelayTarget, .max_bytes = limits::kMaxClientBytes}};
+  Compressor compressor_{loop_, options_.helper, options_.memory.recompressed};
+  io::Admission admission_{loop_, {.target = limits::kWriteDelayTarget, .max_bytes = options_.memory.writes}};
   replication::Bundler bundler_;
   leader::LeaderTable leaders_;
   leader::TransactionWatch transaction_watch_{loop_, metadata_, leaders_, std::bind_front(&Broker::leads, this)};
@@ -171,7 +172,7 @@ class Broker {
   ViewLease view_lease_{loop_, metadata_};
   PartitionReader partition_reader_;
   PartitionTails tails_;
-  leader::PartitionStateTexts state_texts_{loop_};
+  leader::PartitionStateTexts state_texts_{loop_, options_.memory.state_texts};
   leader::PeerService peer_service_;
   PeerRouter peers_{loop_, metadata_, directory_, options_, peer_service_, replicas_};
   cursors::CursorFlusher cursor_flusher_;

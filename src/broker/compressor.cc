@@ -5,6 +5,7 @@
 #include <ranges>
 
 #include "admin/topic_configs.h"
+#include "base/limits.h"
 #include "io/shard_directory.h"
 #include "storage/record_batch.h"
 
@@ -61,7 +62,7 @@ std::shared_ptr<CompressionJob> Compressor::start(std::shared_ptr<std::string> b
 }
 
 void Compressor::begin_round() {
-  if (*grown_bytes_ >= kMaxGrownBytes) {
+  if (*grown_bytes_ >= max_grown_bytes_) {
     std::erase_if(waiting_, [](const auto& job) { return job.expired(); });
     memory_check_ = loop_.after(kGrownBytesCheckInterval, [this] { begin_round(); });
     return;

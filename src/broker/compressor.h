@@ -4,7 +4,7 @@
 // Happy path: start() takes the bytes of a batch, and returns a job. Jobs finish in the order of the calls. The helper
 // gets a few at a time, owns their bytes meanwhile, and shares nothing else with the loop.
 //
-// A batch can grow. While the jobs that still exist have grown by kMaxGrownBytes, no other one begins.
+// A batch can grow. While the jobs that still exist have grown by `max_grown_bytes`, no other one begins.
 // Failure: a job has the errors of storage::recompress(). Loop thread only.
 #pragma once
 
@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/limits.h"
+#include "base/memory_pools.h"
 #include "base/result.h"
 #include "io/callback_guard.h"
 #include "io/loop.h"
@@ -57,14 +57,15 @@ class CompressionJob {
 
 class Compressor {
  public:
-  static constexpr std::size_t kMaxGrownBytes = 64 * limits::kMiB;
-
   /// `helper` is LeaderOptions::helper. `loop` outlives the tasks that it gets.
-  Compressor(io::Loop& loop, std::function<void(io::Task)> helper) : loop_(loop), helper_(std::move(helper)) {}
+  Compressor(io::Loop& loop, std::function<void(io::Task)> helper,
+             std::size_t max_grown_bytes = kLargestMemory.recompressed)
+      : loop_(loop), helper_(std::move(helper)), max_grown_bytes_(max_grown_bytes) {}
 
   /// The caller must not use `*batch` until the job has finished. `done` runs then, after this call has returned.
   std::shared_ptr<CompressionJob> start(std::shared_ptr<std::string> batch, const storage::CompressionTarget& target,
                                         io::Task done);
+  std::size_t grown_bytes() const { return *grown_bytes_; }
 
  private:
   /// A job on its way to the helper and back.
@@ -82,6 +83,7 @@ class Compressor {
 
   io::Loop& loop_;
   const std::function<void(io::Task)> helper_;
+  const std::size_t max_grown_bytes_;
   std::deque<std::weak_ptr<CompressionJob>> waiting_;
   const std::shared_ptr<std::size_t> grown_bytes_ = std::make_shared<std::size_t>(0);
   bool busy_ = false;  // a round is scheduled or running

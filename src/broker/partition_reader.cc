@@ -15,8 +15,6 @@ namespace walrus::broker {
 
 namespace {
 
-// The limit of partition reads in flight for all clients of one shard; each costs up to 300 bytes.
-constexpr std::size_t kMaxPartitionReads = 500'000;
 constexpr std::size_t kMaxBytes = 16 * limits::kMiB;  // of one response
 constexpr auto kAbandonedCheck = std::chrono::seconds(1);
 constexpr std::size_t kBytesBeforeEpoch = 12;  // base offset and length
@@ -53,7 +51,7 @@ struct PartitionReader::Read {
   std::size_t shards_pending = 0;  // shards that have not reported yet
   std::size_t bytes = 0;
   std::size_t min_bytes = 0;
-  bool refused = false;  // a partition has an error that is not retriable
+  bool refused = false;  // a partition has an error that is not retriable, or its read was declined
   bool ends_at_stop = false;
   io::TimePoint wait_until;
   io::TimePoint give_up_at;  // hard deadline, even if a shard has not reported
@@ -64,6 +62,7 @@ struct PartitionReader::Read {
   void merge(std::vector<ShardRead::PartitionResult> results, bool first) {
     if (first) --shards_pending;
     for (ShardRead::PartitionResult& each : results) {
+      refused = refused || each.is_declined;
       if (each.part) {
         bytes += total_size(each.part->batches);
       } else {
@@ -74,8 +73,8 @@ struct PartitionReader::Read {
   }
 };
 
-PartitionReader::PartitionReader(io::Loop& loop, const ShardDirectory& directory)
-    : loop_(loop), directory_(directory) {}
+PartitionReader::PartitionReader(io::Loop& loop, const ShardDirectory& directory, std::size_t max_partitions)
+    : loop_(loop), directory_(directory), max_partitions_(max_partitions) {}
 
 PartitionReader::~PartitionReader() = default;
 
@@ -83,7 +82,8 @@ std::uint64_t PartitionReader::read(std::vector<PartitionRead> requests, const B
                                     std::weak_ptr<const void> reader, Done done) {
   const std::uint64_t number = next_number_++;
   const bool has_nothing_to_do = requests.empty() && bounds.max_wait <= io::Duration(0);
-  if (has_nothing_to_do || partitions_in_flight_ + requests.size() > kMaxPartitionReads) {
+  const bool is_full = partitions_in_flight_ > 0 && partitions_in_flight_ + requests.size() > max_partitions_;
+  if (has_nothing_to_do || is_full) {
     std::vector<Result<Part>> refused(requests.size(),
                                       fail(ErrorCode::kOverloaded, "too many partitions are being read"));
     loop_.post([refused = std::move(refused), reader = std::move(reader), done = std::move(done)]() mutable {
@@ -136,7 +136,8 @@ void PartitionReader::begin(const ReadPtr& read, std::vector<PartitionRead> requ
                         .max_bytes = share,
                         .max_wait = read->wait_until - loop_.now(),
                         .isolation = bounds.isolation,
-                        .skips_cold = bounds.skips_cold};
+                        .skips_cold = bounds.skips_cold,
+                        .counted_in = bounds.counted_in};
   const std::weak_ptr<Read> weak = read;
   for (std::size_t shard = 0; shard < by_shard.size(); ++shard) {
     if (by_shard[shard].empty()) continue;

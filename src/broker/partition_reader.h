@@ -21,11 +21,13 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/memory_pools.h"
 #include "base/result.h"
 #include "base/transaction.h"
 #include "broker/partition_watches.h"
 #include "broker/retry_pauses.h"
 #include "broker/shard_directory.h"
+#include "io/fetch_reads.h"
 #include "io/flow.h"
 #include "io/loop.h"
 #include "metadata/state/view.h"
@@ -63,6 +65,8 @@ class PartitionReader {
     bool skips_cold = false;
     /// stop_waiting() completes the read even if partitions have no result yet.
     bool ends_at_stop = false;
+    /// May be null; outlives the read. Without room there, a read that may wait completes at once.
+    io::FetchReads* counted_in = nullptr;
   };
   struct Part {
     storage::Batches batches;       ///< the first one may begin before `from`
@@ -84,7 +88,8 @@ class PartitionReader {
   /// Expires when nobody wants the results any more.
   using SearchClient = std::optional<std::weak_ptr<const void>>;
 
-  PartitionReader(io::Loop& loop, const ShardDirectory& directory);
+  PartitionReader(io::Loop& loop, const ShardDirectory& directory,
+                  std::size_t max_partitions = kLargestMemory.partition_reads);
   ~PartitionReader();
 
   /// `done` never runs before the call returns. The read is cancelled, without `done`, when `reader` expires.
@@ -138,6 +143,7 @@ class PartitionReader {
 
   io::Loop& loop_;
   const ShardDirectory& directory_;
+  const std::size_t max_partitions_;
   std::map<std::uint64_t, ReadPtr> reads_;  // by number: the order in which they end must not depend on addresses
   std::uint64_t next_number_ = 0;
   std::size_t partitions_in_flight_ = 0;

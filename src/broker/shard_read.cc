@@ -151,11 +151,19 @@ storage::Segment* ShardRead::own_replica(const PartitionFetch& fetch, const meta
 
 void ShardRead::read(std::uint32_t index, const metadata::PartitionPtr& partition) {
   const PartitionFetch& fetch = partitions_[index];
+  if (bounds_.counted_in != nullptr && bounds_.max_wait > io::Duration(0) &&
+      !bounds_.counted_in->has_room_without_budget()) {
+    results_[fetch.result_index].is_declined = true;
+    if (!fetch.end) request_high_watermark(index, *partition, false);
+    return;
+  }
   const std::size_t bytes = std::min(fetch.max_bytes, bytes_left());
   ++in_flight_.reads;
   in_flight_.read_bytes += bytes;
+  if (bounds_.counted_in != nullptr) bounds_.counted_in->begin();
   auto done = [self = shared_from_this(), index, partition, from = fetch.from, bytes](Result<leader::TailRead> read) {
     --self->in_flight_.reads;
+    if (self->bounds_.counted_in != nullptr) self->bounds_.counted_in->end();
     self->in_flight_.read_bytes -= bytes;
     self->on_read(index, *partition, from, read);
     self->run();

@@ -31,6 +31,7 @@ class ShardRead final : public TailWaiter, public std::enable_shared_from_this<S
     std::uint32_t index = 0;          ///< among the partitions of this ShardRead, as every `index` below
     std::uint32_t request_index = 0;  ///< in the request, which spans all shards
     Result<PartitionReader::Part> part;
+    bool is_declined = false;  ///< for lack of room in Bounds::counted_in
   };
   /// `first`: this is the first report, which has a result for every partition.
   using Report = std::function<void(std::vector<PartitionResult> results, bool first)>;

@@ -23,10 +23,10 @@ io::Flow<> run_pass(const CleanerContext& context, metadata::PartitionPtr partit
 struct Cleaner::Running {
   ~Running() {
     flow.cancel();
-    if (large_map_in_use != nullptr) *large_map_in_use = false;
+    if (large_map_bytes != nullptr) *large_map_bytes = 0;
   }
 
-  std::atomic<bool>* large_map_in_use = nullptr;  // null unless this pass has set the flag
+  std::atomic<std::size_t>* large_map_bytes = nullptr;  // null unless this pass has the large map
   io::RunningFlow flow;
 };
 
@@ -74,10 +74,11 @@ void Cleaner::start_passes() {
   for (auto& [began, each] : assigned_) {
     if (each.running || in_flight == limits::kPassesInFlight) continue;
     metadata::PartitionPtr partition = context_.metadata.view()->find_partition(each.partition);
-    const bool large = map_bytes_for(context_, *partition) > limits::kSmallKeyMapBytes;
-    if (large && context_.shared.large_map_in_use.exchange(true)) continue;
+    const std::size_t bytes = map_bytes_for(context_, *partition);
+    const bool large = bytes > limits::kSmallKeyMapBytes;
+    if (std::size_t none = 0; large && !context_.shared.large_map_bytes.compare_exchange_strong(none, bytes)) continue;
     ++in_flight;
-    each.running = std::make_unique<Running>(large ? &context_.shared.large_map_in_use : nullptr);
+    each.running = std::make_unique<Running>(large ? &context_.shared.large_map_bytes : nullptr);
     each.running->flow.start(run_pass(context_, std::move(partition)));
   }
 }

@@ -14,7 +14,7 @@ namespace walrus::cleaner {
 /// Shared by the cleaners of a node's shards. Any thread.
 struct SharedState {
   std::atomic<bool> paused{false};
-  std::atomic<bool> large_map_in_use{false};  ///< one pass at a time has a map above limits::kSmallKeyMapBytes
+  std::atomic<std::size_t> large_map_bytes{0};  ///< one pass at a time has a map above limits::kSmallKeyMapBytes
 
   // For the node's metrics.
   std::atomic<std::uint64_t> passes{0};

@@ -50,16 +50,16 @@ struct Coordinator::Group {
 };
 
 Coordinator::Coordinator(io::Loop& loop, metadata::MetadataClient& metadata, io::Transport& transport, NodeId self,
-                         Owns owns)
+                         Owns owns, std::size_t max_bytes)
     : loop_(loop),
       metadata_(metadata),
       transport_(transport),
       self_(self),
       owns_(std::move(owns)),
+      budget_(max_bytes),
       writer_(loop, metadata),
       scan_(loop, metadata, std::bind_front(&Coordinator::open_or_unload, this)),
       sweep_(loop.after(kSweepInterval / kSweepSteps, [this] { sweep(); })) {}
-
 Coordinator::~Coordinator() = default;
 
 // Opening and unloading groups.
@@ -119,11 +119,11 @@ void Coordinator::open_and_run(const std::string& name, Work work) {
 }
 
 Coordinator::Group* Coordinator::open(const std::string& name) {
-  if (groups_.size() >= kMaxOpenGroups && loop_.now() >= next_unloading_) {
+  if (groups_.size() >= max_open_groups_ && loop_.now() >= next_unloading_) {
     next_unloading_ = loop_.now() + kIdleTimeWhenFull;
     unload_idle(kIdleTimeWhenFull);
   }
-  if (groups_.size() >= kMaxOpenGroups) return nullptr;
+  if (groups_.size() >= max_open_groups_) return nullptr;
   Group& group = *groups_.emplace(name, std::make_unique<Group>(name, budget_)).first->second;
   const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(*metadata_.view(), group.name);
   const Epoch before = known == nullptr ? Epoch() : known->epoch;

@@ -42,9 +42,8 @@
 namespace walrus::consumer_groups {
 
 inline constexpr std::size_t kOpenGroupBytes = 4'096;  ///< charged per group with members, on top of their bytes
-/// Per shard. The budget fits fewer groups with members, so at this limit some are empty and can be unloaded.
-inline constexpr std::size_t kMaxOpenGroups = 75'000;
-static_assert(kMaxOpenGroups * kOpenGroupBytes > GroupBudget::kCapacity + GroupBudget::kReserve);
+/// A shard opens this many groups more than its budget fits with members, so at its limit some can be unloaded.
+inline constexpr std::size_t kMinEmptyGroups = 1'000;
 inline constexpr std::size_t kMaxWaitingForOpen = 1'000;  ///< requests for a group that is being opened
 
 class Coordinator {
@@ -55,8 +54,11 @@ class Coordinator {
   using Owns = std::function<bool(std::string_view group)>;
 
   /// The references must outlive the object.
-  Coordinator(io::Loop& loop, metadata::MetadataClient& metadata, io::Transport& transport, NodeId self, Owns owns);
+  Coordinator(io::Loop& loop, metadata::MetadataClient& metadata, io::Transport& transport, NodeId self, Owns owns,
+              std::size_t max_bytes = kLargestMemory.group_members);
   ~Coordinator();
+
+  std::size_t memory_bytes() const { return budget_.bytes(); }
 
   void join(const std::string& group, JoinRequest request, JoinDone done);
   void sync(const std::string& group, SyncRequest request, SyncDone done);
@@ -135,6 +137,7 @@ class Coordinator {
   const NodeId self_;
   const Owns owns_;
   GroupBudget budget_;
+  const std::size_t max_open_groups_ = budget_.max_bytes() / kOpenGroupBytes + kMinEmptyGroups;
   std::unordered_map<std::string, std::unique_ptr<Group>> groups_;
   io::TimePoint next_unloading_{};  // while groups_ is full
   bool stopping_ = false;

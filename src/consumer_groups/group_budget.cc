@@ -37,7 +37,7 @@ bool GroupBudget::is_own_excess(const Sender& sender, std::size_t growth, const 
 bool GroupBudget::fits_without(std::size_t forgiven, const Sender& sender, std::size_t growth) const {
   const std::size_t counted =
       total_ + charged_to(by_source_, sender.source) + charged_to(by_connection_, sender.connection);
-  return counted - forgiven + 3 * growth <= kCapacity + (growth <= kSmallGrowth ? kReserve : 0);
+  return counted - forgiven + 3 * growth <= (growth <= kSmallGrowth ? max_bytes_ : capacity());
 }
 
 }  // namespace walrus::consumer_groups

@@ -10,16 +10,13 @@
 #include <map>
 #include <string>
 
+#include "base/memory_pools.h"
 #include "consumer_groups/group_messages.h"
 
 namespace walrus::consumer_groups {
 
 class GroupBudget {
  public:
-  static constexpr std::size_t kCapacity = std::size_t{256} << 20;
-  /// Extra space beyond the capacity, only for small requests, so that large requests do not shut out the other
-  /// programs of their own source.
-  static constexpr std::size_t kReserve = std::size_t{32} << 20;
   static constexpr std::size_t kSmallGrowth = std::size_t{32} << 10;
 
   /// The bytes of one group. They are freed with it; the budget outlives it.
@@ -41,6 +38,13 @@ class GroupBudget {
     std::size_t bytes_ = 0;
   };
 
+  /// A ninth of `max_bytes` is a reserve beyond the capacity, only for small requests, so that large requests do not
+  /// shut out the other programs of their own source.
+  explicit GroupBudget(std::size_t max_bytes = kLargestMemory.group_members) : max_bytes_(max_bytes) {}
+
+  std::size_t bytes() const { return total_; }
+  std::size_t max_bytes() const { return max_bytes_; }
+  std::size_t capacity() const { return max_bytes_ - max_bytes_ / 9; }
   bool fits(const Sender& sender, std::size_t growth) const { return fits_without(0, sender, growth); }
   /// For a request that does not fit: whether it would fit if its connection were charged for no group but `group`,
   /// which may be null.
@@ -50,6 +54,7 @@ class GroupBudget {
   /// Like fits(), as if the connection were charged `forgiven` bytes less.
   bool fits_without(std::size_t forgiven, const Sender& sender, std::size_t growth) const;
 
+  const std::size_t max_bytes_;
   std::size_t total_ = 0;
   // Bytes charged to each source and connection. Entries with 0 bytes are removed.
   std::map<std::string, std::size_t> by_source_;

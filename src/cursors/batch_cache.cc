@@ -5,14 +5,18 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/memory_pools.h"
 #include "cursors/record_run.h"
 
 namespace walrus::cursors {
 
 namespace {
-constexpr std::size_t kMaxKeptBytes = 64 * limits::kMiB;
+std::atomic<std::size_t> max_kept_bytes = kLargestMemory.cursor_caches;
 std::atomic<std::size_t> kept_bytes = 0;
 }  // namespace
+
+void BatchCache::limit_all(std::size_t bytes) { max_kept_bytes = bytes; }
+std::size_t BatchCache::bytes_of_all() { return kept_bytes; }
 
 void BatchCache::keep(const storage::Batches& batches, Offset next) {
   if (batches.empty()) return;
@@ -21,7 +25,7 @@ void BatchCache::keep(const storage::Batches& batches, Offset next) {
   if (!first || !last || last->end_offset() <= next) return;
   clear();
   const std::size_t bytes = total_size(batches);
-  if (kept_bytes + bytes > kMaxKeptBytes) return;
+  if (kept_bytes + bytes > max_kept_bytes) return;
   bytes_ = bytes;
   kept_bytes += bytes;
   batches_ = batches;

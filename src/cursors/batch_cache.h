@@ -1,6 +1,6 @@
 // Batches that were read for a group, until all their records have been delivered. A backlog that is consumed in small
 // requests is thus read and checked once, not once per request. Records that are not here are read again. All caches of
-// the process together keep at most kMaxKeptBytes. One thread each.
+// the process together keep at most what limit_all() says. One thread each.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +17,10 @@ class BatchCache {
   ~BatchCache() { clear(); }
   BatchCache(const BatchCache&) = delete;
   BatchCache& operator=(const BatchCache&) = delete;
+
+  /// For all caches of the process. Any thread.
+  static void limit_all(std::size_t bytes);
+  static std::size_t bytes_of_all();
 
   /// Keeps batches that were read if they have records from `next` on; the records before `next` are being delivered.
   void keep(const storage::Batches& batches, Offset next);

@@ -136,6 +136,18 @@ ClusterFacts read_cluster(Field metrics) {
   return cluster;
 }
 
+MemoryFacts read_memory(Field field) {
+  MemoryFacts memory{.limit_bytes = field["limit_bytes"].count(),
+                     .min_bytes = field["min_bytes"].count(),
+                     .used_bytes = field["used_bytes"].count(),
+                     .heap_bytes = field["heap_bytes"].count(),
+                     .unaccounted_bytes = field["unaccounted_bytes"].count()};
+  for (const Field pool : field["pools"].list()) {
+    memory.pools.push_back({pool["name"].text(), pool["used_bytes"].count(), pool["limit_bytes"].count()});
+  }
+  return memory;
+}
+
 }  // namespace
 
 std::optional<NodeFacts> parse_facts(std::string_view text) {
@@ -167,6 +179,7 @@ std::optional<NodeFacts> parse_facts(std::string_view text) {
                  .oidc_error = metrics["oidc_error"].text(),
                  .refused_tokens = metrics["refused_tokens"].count(),
                  .open_despite_users = metrics["open_to_all"].flag() && metrics["has_users"].flag(),
+                 .memory = read_memory(metrics["memory"]),
                  .cluster = read_cluster(metrics)};
   if (metrics["disk_free_inodes"].exists()) node.disk.free_inodes = metrics["disk_free_inodes"].count();
   for (const Field one : metrics["certificates"].list()) {

@@ -51,6 +51,21 @@ struct LinkFacts {
   std::int64_t corrupt_ms_ago = 0;   ///< the last of them
 };
 
+struct MemoryFacts {
+  struct Pool {
+    std::string name;
+    std::uint64_t used_bytes = 0;
+    std::uint64_t limit_bytes = 0;
+  };
+
+  std::uint64_t limit_bytes = 0;  ///< --memory-bytes; 0: not reported
+  std::uint64_t min_bytes = 0;
+  std::uint64_t used_bytes = 0;  ///< private resident memory, and the kernel's buffers for clients
+  std::uint64_t heap_bytes = 0;
+  std::uint64_t unaccounted_bytes = 0;  ///< of the heap
+  std::vector<Pool> pools = {};
+};
+
 struct ClusterFacts {
   struct Member {
     NodeId id;
@@ -116,6 +131,7 @@ struct NodeFacts {
   std::string oidc_error = {};
   std::uint64_t refused_tokens = 0;
   bool open_despite_users = false;
+  MemoryFacts memory = {};
   ClusterFacts cluster = {};
 };
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/limits.h"
+#include "base/memory_pools.h"
 #include "health/rules.h"
 
 namespace walrus::health {
@@ -35,6 +37,37 @@ void check_disk(const NodeFacts& node, Findings& findings) {
     findings.push_back({kind("inodes_nearly_gone"),
                         fmt::format("the disk of node {} has {} left", node.id, counted(*disk.free_inodes, "inode")),
                         "Each segment takes two. Trim topics, or give them larger segments."});
+  }
+}
+
+void check_memory(const NodeFacts& node, Findings& findings) {
+  constexpr std::uint64_t kPoolWarningPercent = 80;
+  const MemoryFacts& memory = node.memory;
+  const std::uint64_t mebibytes = memory.limit_bytes / limits::kMiB;
+  if (memory.limit_bytes < memory.min_bytes) {
+    findings.push_back(
+        {kind("memory_too_small"),
+         fmt::format("node {} has {} MiB of memory, and needs {}", node.id, mebibytes, memory.min_bytes / limits::kMiB),
+         "It may be killed under load. Give it more memory, or fewer shards."});
+  }
+  if (100 * memory.used_bytes > kNearlyFullPercent * memory.limit_bytes) {
+    findings.push_back(
+        {kind("memory_nearly_full"),
+         fmt::format("node {} uses {} of its {} MiB of memory", node.id, memory.used_bytes / limits::kMiB, mebibytes),
+         "Give it more, and raise --memory-bytes. Its page in the console shows what holds the memory."});
+  }
+  for (const MemoryFacts::Pool& pool : memory.pools) {
+    const auto* const known = std::ranges::find(kMemoryPools, pool.name, &MemoryPool::name);
+    if (known == kMemoryPools.end() || !known->refuses ||
+        100 * pool.used_bytes <= kPoolWarningPercent * pool.limit_bytes)
+      continue;
+    findings.push_back(
+        {kind("pool_nearly_full"),
+         fmt::format("node {} has over {} % of the {} that it can hold", node.id, kPoolWarningPercent, pool.name),
+         pool.name == "connections"
+             ? "At the limit it refuses new ones. That follows from --memory-bytes, --max-connections and the limit of "
+               "open files."
+             : "At the limit it refuses new ones. Raise --memory-bytes or --shards, or add nodes."});
   }
 }
 
@@ -120,6 +153,7 @@ void check_node(const NodeFacts& node, bool is_left_out, bool has_broken_link, F
   }
   add_reported(problems, fmt::format("node {}: ", node.id), findings);
   check_disk(node, findings);
+  check_memory(node, findings);
   for (const CertificateExpiry& certificate : node.certificates) check_certificate(node, certificate, findings);
   check_logins(node, findings);
   check_background_work(node, findings);

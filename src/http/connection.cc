@@ -127,7 +127,7 @@ Connection::Taken Connection::take_body(std::string_view& input) {
   body_unread_ = !body;
   if (body) exchange_->request.body = std::move(**body);
   open_slot();
-  session_.large_frame().on_request(slot_);
+  session_.large_frame().on_request(slot_, false);
   session_.large_frame().on_taken();
   std::exchange(on_body_, {})(body ? Status() : fail(body.error()));
   return Taken::kAll;
@@ -228,7 +228,7 @@ void Connection::send(std::string_view head, std::string body) {
   const SharedBytes shared(std::move(body));
   session_.large_frame().on_response(slot_);
   session_.responses().complete(slot_, {.head = head, .body = {&shared, 1}}, session_.output());
-  session_.report_memory();
+  session_.memory().report();
   session_.schedule_turn();
 }
 

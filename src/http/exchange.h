@@ -12,6 +12,7 @@
 #include "access/auth_context.h"
 #include "admin/call.h"
 #include "admin/topic_defaults.h"
+#include "base/memory_pools.h"
 #include "broker/partition_reader.h"
 #include "cursors/requester.h"
 #include "http/guard.h"
@@ -45,6 +46,7 @@ struct Context {
   /// Why the node fails the probe; empty if it passes. Calls back on `loop`.
   std::function<void(Probe, std::function<void(std::string)> done)> probe;
   storage::DecompressionBudget decompressed{};
+  std::size_t max_scan_bytes = kLargestMemory.http_scans;
   std::size_t scan_bytes = 0;  ///< in the buffers of all RecordScans
   /// The rates of users that have a rate limit. A rate outlives the user's connections, since many clients open a
   /// connection for each request.

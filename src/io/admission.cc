@@ -19,6 +19,8 @@ constexpr std::uint64_t kMaxSetAsideBytes = 256 * limits::kKiB;
 /// Work is also set aside when its sender has finished nothing for this long, or for a multiple of the last latency.
 constexpr Duration kStuckAfter = std::chrono::seconds(2);
 constexpr int kStuckAfterLatencies = 3;
+/// A sender is no longer delayed when its work takes less than this multiple of the target.
+constexpr int kDelayedFactor = 2;
 
 constexpr Duration kQueueWatchInterval = std::chrono::milliseconds(10);
 constexpr std::size_t kSendersPerCheck = 1'000;
@@ -67,6 +69,8 @@ void Admission::Sender::finish(std::uint64_t bytes, Duration latency) {
   const std::uint64_t done = remove(bytes);
   admission.done_bytes_ += bytes;
   if (done == 0) return;
+  if (is_delayed_) [[unlikely]]
+    is_delayed_ = latency > kDelayedFactor * admission.window_.target();
   admission.latency_ = latency;
   admission.window_.on_done(done, admission.in_flight_ + done, admission.latency_);
   if (admission.window_.bytes() != DelayWindow::kFirstBytes && !admission.window_watch_.armed()) {
@@ -101,10 +105,15 @@ Admission::~Admission() {
   }
 }
 
+/// Work that is set aside repays its overdraft, but keeps its memory.
+bool Admission::may_overdraw(std::uint64_t bytes) const {
+  return overdraft_ + bytes <= kOverdraftBytes && memory_ < max_memory_ + max_memory_ / 4;
+}
+
 bool Admission::admit_in_turn(Sender& sender, std::uint64_t bytes) {
   if (sender.turn_ || sender.set_aside_ >= kMaxSetAsideBytes) return false;
   // The work may have grown since the sender asked for its turn.
-  if (in_turn_ == &sender && left_of_turn_ > 0 && (has_room() || overdraft_ + bytes <= kOverdraftBytes)) {
+  if (in_turn_ == &sender && left_of_turn_ > 0 && (has_room() || may_overdraw(bytes))) {
     if (has_room()) {
       left_of_turn_ -= std::min(bytes, left_of_turn_);
     } else {
@@ -121,10 +130,13 @@ bool Admission::admit_in_turn(Sender& sender, std::uint64_t bytes) {
   return true;
 }
 
+/// Large work is paid for after its turn. Otherwise it would wait until each other sender has had as much, and its
+/// sender might give up before that every time.
 void Admission::enqueue(Sender& sender, std::uint64_t bytes) {
   sender.virtual_time_ = std::max(sender.virtual_time_, virtual_time_ - kSavedBytes);
   sender.wanted_ = bytes;
-  sender.turn_ = turns_.emplace(sender.virtual_time_ + static_cast<std::int64_t>(bytes), &sender);
+  sender.turn_ =
+      turns_.emplace(sender.virtual_time_ + std::min(static_cast<std::int64_t>(bytes), kSavedBytes), &sender);
   give_turns_soon();
   begin_queue();
 }
@@ -139,7 +151,7 @@ void Admission::begin_queue() {
 
 bool Admission::has_turn_to_give() const {
   if (turns_.empty()) return false;
-  return has_room() || overdraft_ + turns_.begin()->second->wanted_ <= kOverdraftBytes;
+  return has_room() || may_overdraw(turns_.begin()->second->wanted_);
 }
 
 /// Not at once: the caller may be in the middle of a sender's work.
@@ -188,6 +200,7 @@ void Admission::set_delayed_work_aside() {
     Sender& sender = *senders_[next_to_check_];
     if (std::exchange(sender.has_progress_, false)) sender.progress_at_ = now;
     if (sender.in_flight_ == 0 || !(sender.was_delayed() || now - sender.progress_at_ > timeout)) continue;
+    sender.is_delayed_ = true;
     sender.set_aside_ += sender.in_flight_;
     in_flight_ -= std::exchange(sender.in_flight_, 0);
     overdraft_ -= std::exchange(sender.overdraft_, 0);

@@ -8,6 +8,9 @@
 // Work that waits for something other than capacity, such as a leader or a rate limit, must not keep others out. It is
 // set aside: it leaves the window, and its latency does not count.
 //
+// The window counts the bytes of the work. The senders also tell what memory it holds, whether it is set aside or not.
+// While that is as much as the largest window, nothing more is admitted.
+//
 // Work may be done before all of its stages are, as a write is before its last replica. While senders wait, a stage
 // that has a queue holds new work back, unless that stage is much slower than the others.
 //
@@ -44,7 +47,7 @@ class Stage {
 class Admission final : public Stage {
  public:
   class Sender;
-  /// By the virtual time at which a sender's next work would end.
+  /// By the virtual time at which a sender's next work, or its first part, would end.
   using Turns = std::multimap<std::int64_t, Sender*>;
 
   class Sender {
@@ -76,7 +79,16 @@ class Admission final : public Stage {
     /// Gives up its turn and its work. Only finish(), cancel() and leave() may follow, which do nothing then.
     void leave();
 
+    /// The memory that its work holds has changed.
+    void change_memory(std::uint64_t before, std::uint64_t now) {
+      if (admission_ == nullptr) return;
+      admission_->memory_ += now - before;
+      if (now < before && !admission_->turns_.empty()) admission_->give_turns_soon();
+    }
+
     bool is_waiting() const { return turn_.has_value(); }
+    /// Its last work was set aside, and so the next will probably hold its memory for long, too.
+    bool is_delayed() const { return is_delayed_; }
 
    protected:
     /// The work that admit() has refused is admitted if the sender asks again during this call.
@@ -96,6 +108,7 @@ class Admission final : public Stage {
     std::uint64_t set_aside_ = 0;
     std::uint64_t overdraft_ = 0;  // the part of in_flight_ that was admitted beyond the window
     bool has_progress_ = false;    // since the last check, which saves reading the clock for each piece of work
+    bool is_delayed_ = false;
     TimePoint progress_at_{};
     std::int64_t virtual_time_ = INT64_MIN;  // where its last turn has ended
     std::optional<Turns::iterator> turn_;
@@ -105,7 +118,7 @@ class Admission final : public Stage {
   };
 
   /// `loop` outlives the object.
-  Admission(Loop& loop, DelayWindow::Options options) : loop_(loop), window_(options) {}
+  Admission(Loop& loop, DelayWindow::Options options) : loop_(loop), window_(options), max_memory_(options.max_bytes) {}
   ~Admission() override;
   Admission(const Admission&) = delete;
   Admission& operator=(const Admission&) = delete;
@@ -128,6 +141,10 @@ class Admission final : public Stage {
   const DelayWindow& window() const { return window_; }
   std::uint64_t in_flight() const { return in_flight_; }
   bool is_busy() const { return in_flight_ > 0 || !turns_.empty(); }
+  std::uint64_t memory() const { return memory_; }
+  std::uint64_t max_memory() const { return max_memory_; }
+  /// More work could be done in time, if there were memory for it.
+  bool lacks_memory() const { return memory_ >= max_memory_ && in_flight_ < window_.bytes(); }
   std::size_t waiting() const { return turns_.size(); }
   /// Since when senders have had to wait, apart from short breaks.
   std::optional<TimePoint> queue_since() const { return queue_since_; }
@@ -149,7 +166,8 @@ class Admission final : public Stage {
     bool was_given_up = false;  // at the last review
   };
 
-  bool has_room() const { return in_flight_ < window_.bytes() && !waits_for_stage_; }
+  bool has_room() const { return in_flight_ < window_.bytes() && memory_ < max_memory_ && !waits_for_stage_; }
+  bool may_overdraw(std::uint64_t bytes) const;
   bool is_open() const { return has_room() && turns_.empty(); }
   bool admit_in_turn(Sender& sender, std::uint64_t bytes);
   void enqueue(Sender& sender, std::uint64_t bytes);
@@ -168,6 +186,8 @@ class Admission final : public Stage {
 
   Loop& loop_;
   DelayWindow window_;
+  const std::uint64_t max_memory_;
+  std::uint64_t memory_ = 0;
   std::uint64_t in_flight_ = 0;
   std::uint64_t overdraft_ = 0;
   std::uint64_t done_bytes_ = 0;

@@ -19,7 +19,9 @@
 #include "admin/topics.h"
 #include "base/counters.h"
 #include "base/limits.h"
+#include "base/memory_pools.h"
 #include "broker/requests.h"
+#include "io/fetch_reads.h"
 #include "io/flow_set.h"
 #include "io/loop.h"
 #include "io/shard_directory.h"
@@ -72,6 +74,7 @@ struct Options {
   std::uint32_t max_transaction_timeout_ms = limits::kMaxTransactionTimeout.count();
   std::chrono::milliseconds initial_rebalance_delay = limits::kInitialRebalanceDelay;
   metadata::RetentionTimes retention_times = {};
+  MemoryAmounts memory = kLargestMemory;  ///< the limits
 };
 
 /// The progress of the Raft group's members, as its leader sees it.
@@ -106,10 +109,12 @@ struct Context {
   std::function<bool()> is_overloaded = [] { return false; };         ///< the shard's writers wait
   std::function<bool()> has_writes = [] { return false; };            ///< in flight on the shard
   std::shared_ptr<Counters> counters = std::make_shared<Counters>();  ///< of the shard; never null
-  /// The number of partitions in all fetch sessions of the shard.
-  std::shared_ptr<std::size_t> session_partitions = std::make_shared<std::size_t>(0);
-  /// In all share sessions of the shard.
-  std::shared_ptr<std::size_t> share_session_partitions = std::make_shared<std::size_t>(0);
+  std::shared_ptr<SessionPartitions> session_partitions =
+      std::make_shared<SessionPartitions>(options.memory.fetch_session_partitions);
+  std::shared_ptr<SessionPartitions> share_session_partitions =
+      std::make_shared<SessionPartitions>(options.memory.share_session_partitions);
+  std::unique_ptr<io::FetchReads> fetch_reads =
+      std::make_unique<io::FetchReads>(options.memory.responses / limits::kMaxBatchBytes);
   std::shared_ptr<ShareSessionIndex> share_sessions = std::make_shared<ShareSessionIndex>();
   std::shared_ptr<DepartedNodes> departed_nodes = std::make_shared<DepartedNodes>(loop, metadata);
   /// Requests of the shard that go on when their client disconnects (handlers/items.h).
@@ -140,6 +145,7 @@ struct Caller {
   std::weak_ptr<const broker::ClientHandle> connection;
   /// The client has closed its side of the connection while this request waited to be admitted.
   bool has_hung_up = false;
+  mutable std::size_t batches = 0;                 ///< of this request; the handler of Produce sets it
   const access::Authorizer* authorizer = nullptr;  ///< null: everything is allowed
   std::shared_ptr<access::Caller> user = {};
   std::shared_ptr<access::Login> login = {};

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/memory_pools.h"
 #include "consumer_groups/group_members.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 
@@ -43,7 +44,7 @@ std::vector<admin::TopicConfig> broker_configs(const Context& context) {
   constant("delete.topic.enable", kBoolean, true, "Whether topics can be deleted.");
   constant("log.cleaner.enable", kBoolean, true, "Whether topics can be compacted.");
   constant("fetch.max.bytes", kInt, limits::kMaxReadBytes, "The most bytes in the response to a Fetch.");
-  constant("socket.request.max.bytes", kInt, limits::kMaxKafkaFrameBytes, "The largest request.");
+  constant("socket.request.max.bytes", kInt, max_request_bytes(own.memory), "The largest request.");
   constant("group.coordinator.rebalance.protocols", kList, "classic,consumer,share",
            "The kinds of groups that are served.");
   setting("group.initial.rebalance.delay.ms", kInt, in_ms(own.initial_rebalance_delay),

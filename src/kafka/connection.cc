@@ -115,9 +115,9 @@ void Connection::on_idle(std::chrono::milliseconds time) {
 Connection::Taken Connection::take(std::string_view& input) {
   next_key_.reset();
   while (input.size() >= kLengthBytes) {
-    if (!session_.may_accept_request(false)) return Taken::kBlocked;
+    if (!session_.may_accept_request(key_ != kProduceKey)) return Taken::kBlocked;
     const std::size_t whole = whole_frame(input);
-    if (whole > kLengthBytes + limits::kMaxKafkaFrameBytes || user_.needs_login_for(whole)) {
+    if (whole > kLengthBytes + session_.memory().max_request_bytes() || user_.needs_login_for(whole)) {
       const bool speaks_tls = input.starts_with("\x16\x03");
       log_disconnection(speaks_tls ? "it speaks TLS, and this port has none"
                                    : "its request is too long, or not one of Kafka's");
@@ -129,7 +129,7 @@ Connection::Taken Connection::take(std::string_view& input) {
     input.remove_prefix(whole);
     has_waited_ = false;
     if (!session_.open()) return Taken::kBroken;
-    if (whole > limits::kMaxFrameBytes) session_.large_frame().on_taken();
+    session_.large_frame().on_taken();
     if (key_ != kProduceKey && session_.responses().empty() && !input.empty()) {
       session_.schedule_turn();  // the request may have been expensive (all topics): serve other clients first
       return Taken::kBlocked;
@@ -177,7 +177,7 @@ std::size_t Connection::missing(std::string_view rest) const {
 }
 
 bool Connection::reserve_for_frame(std::size_t whole) {
-  if (whole <= limits::kMaxFrameBytes) return true;
+  if (!session_.large_frame().is_needed_for(whole)) return true;
   const bool reads_in_flight = !session_.responses().empty() && key_ != kProduceKey;
   return session_.large_frame().reserve(whole, !session_.output().empty() || reads_in_flight);
 }
@@ -221,11 +221,14 @@ bool Connection::take_request(std::string_view request) {
   const std::size_t charge = returns_records(key_) ? response_bytes : request.size() + limits::kWaitingReadBytes;
   const std::uint64_t slot = session_.responses().open_write(charge, key_ == kProduceKey ? request.size() : 0);
   caller_.has_hung_up = key_ == kProduceKey && session_.has_hung_up_while_waiting();
-  if (request.size() > limits::kMaxFrameBytes) session_.large_frame().on_request(slot);  // before it can complete
+  session_.large_frame().on_request(slot, key_ == kProduceKey);  // before it can complete
   handle_request_(
       caller_, *header, body,
       [self = self_, slot](Result<std::vector<SharedBytes>> response) { self->respond(slot, std::move(response)); },
       [self = self_, slot] { self->park(slot); });
+  if (const std::size_t batches = std::exchange(caller_.batches, 0); batches > 1 && !session_.closed()) {
+    session_.responses().add_charge(slot, batches * limits::kBatchOverheadBytes);
+  }
   return true;
 }
 

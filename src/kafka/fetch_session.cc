@@ -12,7 +12,7 @@ constexpr std::int32_t kNoEpoch = -1;    // ends a session, or fetches without o
 }  // namespace
 
 KafkaError FetchSession::begin(const FetchRequest& request, bool by_id, std::int32_t fresh_id,
-                               const std::shared_ptr<std::size_t>& in_shard) {
+                               const std::shared_ptr<SessionPartitions>& in_shard) {
   response_kind_ = ResponseKind::kWithoutSession;
   if (request.session_epoch == kNoEpoch) {
     if (request.session == id_) close();
@@ -52,11 +52,11 @@ bool FetchSession::update(const FetchRequest& request) {
         make_due(known->second);
         continue;
       }
-      if (*in_shard_ >= kMaxSessionPartitions) {
+      if (in_shard_->count >= in_shard_->max) {
         close();
         return false;
       }
-      ++*in_shard_;
+      ++in_shard_->count;
       const auto entry = due_.insert(due_.end(), {std::string(topic.name), topic.id, partition_request});
       by_key_.emplace(Key(partition_request.index, topic.id, entry->topic), entry);
     }
@@ -66,7 +66,7 @@ bool FetchSession::update(const FetchRequest& request) {
       const auto known = by_key_.extract({index, topic.id, topic.name});
       if (known.empty()) continue;
       (known.mapped()->is_idle ? idle_ : due_).erase(known.mapped());
-      --*in_shard_;
+      --in_shard_->count;
     }
   }
   return true;
@@ -163,7 +163,7 @@ void FetchSession::end(FetchResponse& response, std::span<metadata::PartitionPtr
 }
 
 void FetchSession::close() {
-  if (in_shard_) *in_shard_ -= by_key_.size();
+  if (in_shard_) in_shard_->count -= by_key_.size();
   by_key_.clear();
   due_.clear();
   idle_.clear();

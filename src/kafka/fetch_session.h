@@ -29,8 +29,12 @@
 
 namespace walrus::kafka {
 
-/// Over all sessions of a shard; each uses about 400 bytes. At the limit a client continues without a session.
-inline constexpr std::size_t kMaxSessionPartitions = 200'000;
+/// The partitions of all fetch sessions of a shard, or of all share sessions.
+struct SessionPartitions {
+  std::size_t max = 0;
+  std::size_t count = 0;
+};
+
 /// Idle partitions are read this often all the same. No watch fires when this node is cut off from a leader, and the
 /// client needs the error to go elsewhere.
 inline constexpr auto kIdlePartitionCheck = std::chrono::seconds(2);
@@ -45,7 +49,7 @@ class FetchSession {
   /// Returns the error of the whole request. `by_id`: the request names topics by id. `fresh_id`: above 0. `in_shard`
   /// counts the partitions of all sessions.
   KafkaError begin(const FetchRequest& request, bool by_id, std::int32_t fresh_id,
-                   const std::shared_ptr<std::size_t>& in_shard);
+                   const std::shared_ptr<SessionPartitions>& in_shard);
   /// The request of begin() belongs to this session. Otherwise it is read as it is, and needs no other call.
   bool has_request() const { return response_kind_ != ResponseKind::kWithoutSession; }
 
@@ -84,7 +88,7 @@ class FetchSession {
   using Key = std::tuple<std::int32_t, Uuid, std::string_view>;
   enum class ResponseKind : std::uint8_t { kWithoutSession, kFull, kIncremental };
 
-  /// Returns false and closes the session when kMaxSessionPartitions is reached.
+  /// Returns false and closes the session at the shard's limit. The client continues without one.
   bool update(const FetchRequest& request);
   void make_due(Entries::iterator entry);
   void find_idle();
@@ -101,7 +105,7 @@ class FetchSession {
   Entries due_;  // in the order in which they are read
   Entries idle_;
   std::map<Key, Entries::iterator> by_key_;  // the keys view the names in the entries
-  std::shared_ptr<std::size_t> in_shard_;
+  std::shared_ptr<SessionPartitions> in_shard_;
   bool has_more_due_ = false;
   io::Task when_more_due_;
   io::TimePoint next_check_{};

@@ -12,8 +12,7 @@
 namespace walrus::kafka {
 namespace {
 
-constexpr std::size_t kMaxShareSessions = 16;                // of a connection
-constexpr std::size_t kMaxShareSessionPartitions = 100'000;  // of a shard; each may have a call of 1 KiB in flight
+constexpr std::size_t kMaxShareSessions = 16;  // of a connection
 
 }  // namespace
 
@@ -46,21 +45,21 @@ KafkaError ShareSession::begin_request(std::int32_t epoch) {
 
 bool ShareSession::add(const Key& key) {
   if (contains(key)) return true;
-  if (*shard_partitions_ >= kMaxShareSessionPartitions) return false;
-  ++*shard_partitions_;
+  if (shard_partitions_->count >= shard_partitions_->max) return false;
+  ++shard_partitions_->count;
   partitions_.insert(key);
   ready_.insert(key);
   return true;
 }
 
 void ShareSession::forget(const Key& key) {
-  *shard_partitions_ -= partitions_.erase(key);
+  shard_partitions_->count -= partitions_.erase(key);
   ready_.erase(key);
   last_attempts_.erase(key);
 }
 
 void ShareSession::clear() {
-  *shard_partitions_ -= std::exchange(partitions_, {}).size();
+  shard_partitions_->count -= std::exchange(partitions_, {}).size();
   ready_.clear();
   last_attempts_.clear();
   deliveries_ = {};
@@ -97,7 +96,7 @@ void ShareSession::wake() {
 }
 
 void ShareSession::note_leases(const std::string& partition) {
-  if (leased_.size() < kMaxShareSessionPartitions) leased_.insert(partition);
+  if (leased_.size() < shard_partitions_->max) leased_.insert(partition);
   if (disconnected_) release_leases();
 }
 

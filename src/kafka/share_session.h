@@ -31,6 +31,7 @@
 
 namespace walrus::kafka {
 
+struct SessionPartitions;
 struct Context;
 
 class ShareSession : public std::enable_shared_from_this<ShareSession> {
@@ -84,7 +85,7 @@ class ShareSession : public std::enable_shared_from_this<ShareSession> {
   void release_leases();
 
   const Context& context_;
-  const std::shared_ptr<std::size_t> shard_partitions_;
+  const std::shared_ptr<SessionPartitions> shard_partitions_;
   const std::shared_ptr<ShareSessionIndex> index_;
   const ShareSessionIndex::Name name_;
   const metadata::LeaseHolder holder_;

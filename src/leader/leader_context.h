@@ -42,7 +42,7 @@ struct LeaderContext {
   std::function<void(storage::SegmentKey)> stop_following = [](storage::SegmentKey) {};
   std::shared_ptr<AppendOutcomes> outcomes = std::make_shared<AppendOutcomes>(loop, metadata);
   std::shared_ptr<replication::FollowerWindows> follower_windows =
-      std::make_shared<replication::FollowerWindows>(writes);
+      std::make_shared<replication::FollowerWindows>(writes, options.memory);
   std::shared_ptr<RollBackoff> backoff = std::make_shared<RollBackoff>(loop);
 };
 

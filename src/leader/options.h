@@ -9,6 +9,7 @@
 #include "base/counters.h"
 #include "base/ids.h"
 #include "base/limits.h"
+#include "base/memory_pools.h"
 #include "base/sync_policy.h"
 #include "io/loop.h"
 #include "io/node_overload.h"
@@ -37,6 +38,7 @@ struct LeaderOptions {
   io::Duration restart_grace = limits::kRepairGrace;
   /// How long a partition remembers an idempotent Kafka producer after its last batch.
   io::Duration producer_life = limits::kKafkaProducerLife;
+  MemoryAmounts memory = kLargestMemory;  ///< the limits
   /// Set when the disk of this node lags behind those of its followers. The node's shards share it; may be null.
   std::shared_ptr<std::atomic<bool>> disk_lags = {};
   std::shared_ptr<io::NodeOverload> node_overload = std::make_shared<io::NodeOverload>();  ///< never null

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "base/memory_pools.h"
 #include "io/loop.h"
 #include "leader/partition_state.h"
 
@@ -52,10 +53,9 @@ class PartitionStateTexts {
  public:
   /// The text of partitions with fewer segments is not cached.
   static constexpr std::size_t kFewSegments = 256;
-  static constexpr std::size_t kMaxCachedBytes = 32 << 20;
   static constexpr std::chrono::seconds kCacheTime{60};
 
-  explicit PartitionStateTexts(io::Loop& loop, std::size_t max_cached_bytes = kMaxCachedBytes)
+  explicit PartitionStateTexts(io::Loop& loop, std::size_t max_cached_bytes = kLargestMemory.state_texts)
       : loop_(loop), max_cached_bytes_(max_cached_bytes) {}
 
   std::string json(const metadata::PartitionPtr& partition, const OpenSegmentState& open);

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "admin/topic_defaults.h"
+#include "base/memory_pools.h"
 #include "broker/partition_reader.h"
 #include "io/admission.h"
 #include "leader/leader_client.h"
@@ -26,6 +27,7 @@ struct Context {
   NodeId self;
   std::function<bool(std::string_view name)> owns;  ///< the partition, or the mirror, belongs to this shard
   admin::TopicDefaults topic_defaults;
+  std::size_t max_bytes_in_flight = kLargestMemory.mirrored;
   /// Bytes that are appended but not committed. Shared, because appends may complete after the mirrors are gone.
   std::shared_ptr<std::size_t> bytes_in_flight = std::make_shared<std::size_t>(0);
   std::size_t fetchers = 0;

@@ -73,7 +73,7 @@ Fetcher::Round Fetcher::begin_round() {
     if (copy->begin_finding_end()) find_end(copy);
     const bool has_many_epochs = std::cmp_greater(copy->progress().epochs_size(), 2 * BatchConverter::kMaxEpochs);
     const bool is_full = copy->bytes_in_flight > (has_many_epochs ? 0 : kMaxFetchBytes) ||
-                         *context_.bytes_in_flight > limits::kMirrorBytesInFlight;
+                         *context_.bytes_in_flight > context_.max_bytes_in_flight;
     if (!copy->next() || is_full || round.parts.size() == kMaxFetchPartitions) {
       round.others_wait = true;
       continue;
@@ -141,7 +141,7 @@ io::Flow<> Fetcher::check_last_records(Round& round) {
 }
 
 io::Flow<Result<kafka::FetchResponse>> Fetcher::fetch(Round& round) {
-  std::size_t bytes = std::min(fetch_bytes_, limits::kMirrorBytesInFlight / context_.fetchers);
+  std::size_t bytes = std::min(fetch_bytes_, context_.max_bytes_in_flight / context_.fetchers);
   if (config_.bytes_per_second() != 0) bytes = std::min<std::uint64_t>(bytes, config_.bytes_per_second() / 8);
   const auto max_bytes = static_cast<std::int32_t>(std::max(bytes, kMinFetchBytes));
   kafka::FetchRequest request{

@@ -2,6 +2,7 @@
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/error.hpp>
+#include <linux/sock_diag.h>
 #include <linux/sockios.h>
 #include <netinet/tcp.h>
 #include <sys/ioctl.h>
@@ -22,6 +23,8 @@ using security::TlsSession;
 namespace {
 
 constexpr int kReadsBeforeClose = 8;
+/// With a receive buffer for fewer segments, the sender would wait for its timers.
+constexpr int kMinBufferedSegments = 2;
 
 constinit thread_local io::LinkBytes moved_by_thread;
 
@@ -161,6 +164,25 @@ void Socket::discard_input(std::span<char> buffer) {
 }
 
 void Socket::limit_unsent(int bytes) { set_option(descriptor_, IPPROTO_TCP, TCP_NOTSENT_LOWAT, bytes); }
+
+/// The limit on unsent bytes leaves those in flight alone, so it does not slow a long link down.
+void Socket::limit_buffers(std::optional<std::size_t> bytes) {
+  limit_unsent(static_cast<int>(bytes.value_or(0)));
+  if (!bytes) return set_option(descriptor_, SOL_SOCKET, SO_BUF_LOCK, 0);  // from Linux 5.14 on
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  ::getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &size);
+  const int wanted = std::max(static_cast<int>(*bytes), kMinBufferedSegments * static_cast<int>(info.tcpi_advmss));
+  set_option(descriptor_, SOL_SOCKET, SO_RCVBUF, wanted / 2);  // the kernel doubles it
+}
+
+std::size_t Socket::kernel_bytes() const {
+  std::array<std::int32_t, SK_MEMINFO_VARS> info{};  // the forward allocation is below zero for moments
+  socklen_t size = sizeof info;
+  ::getsockopt(descriptor_, SOL_SOCKET, SO_MEMINFO, info.data(), &size);
+  return static_cast<std::size_t>(
+      std::max(info[SK_MEMINFO_RMEM_ALLOC] + info[SK_MEMINFO_WMEM_QUEUED] + info[SK_MEMINFO_FWD_ALLOC], 0));
+}
 
 void Socket::acknowledge_now() { set_option(descriptor_, IPPROTO_TCP, TCP_QUICKACK, 1); }
 

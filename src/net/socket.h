@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -110,6 +111,12 @@ class Socket {
 
   /// The socket takes no more while this many of its bytes have not been sent once.
   void limit_unsent(int bytes);
+  /// Limits the kernel's buffer for each direction to about this size. Without one, the kernel chooses again.
+  void limit_buffers(std::optional<std::size_t> bytes);
+  /// What the kernel's buffers hold now.
+  std::size_t kernel_bytes() const;
+  std::size_t tls_state_bytes() const { return tls_ ? tls_->state_bytes() : 0; }
+  std::size_t tls_bytes() const { return tls_ ? tls_->extra_bytes() : 0; }
   /// Has the kernel acknowledge now what it received, see docs/reference/text-protocol.md.
   void acknowledge_now();
   /// Bytes that have come and were not read.

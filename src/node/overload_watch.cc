@@ -75,6 +75,7 @@ void OverloadWatch::sample(io::Duration lateness) {
     parts_.node->note(loop_.now());
   }
   note(full_.processor, is_late);
+  note(full_.memory, parts_.admission.lacks_memory());
   note(full_.disk, !is_late && parts_.disk_has_queue());
   note(full_.network, !is_late && parts_.link_has_queue());
 }
@@ -82,8 +83,9 @@ void OverloadWatch::sample(io::Duration lateness) {
 void OverloadWatch::report(Problems& problems) const {
   if (parts_.node->lasts(loop_.now())) problems.add_writers(parts_.admission.rates());
   if (!is_in_overload() || *overloaded_at_ - overloaded_since_ < kProblemAfter) return;
-  const double fullest = std::max({full_.processor, full_.disk, full_.network, kFullShare});
+  const double fullest = std::max({full_.processor, full_.disk, full_.network, full_.memory, kFullShare});
   Problem problem = overload_of("other nodes", "look at those nodes' disks, processors and links", fullest);
+  if (fullest == full_.memory) problem = overload_of("its memory", "raise --memory-bytes", fullest);
   if (fullest == full_.network)
     problem = overload_of("its links to other nodes", "give the nodes more bandwidth", fullest);
   if (fullest == full_.disk) problem = overload_of("its disk", "give the nodes faster disks", fullest);

@@ -36,6 +36,7 @@ class OverloadWatch {
     double processor = 0;
     double disk = 0;
     double network = 0;
+    double memory = 0;
   };
 
   void begin_sampling();

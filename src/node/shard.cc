@@ -204,10 +204,13 @@ void Shard::open_text_side() {
 
 void Shard::open_kafka_side() {
   const auto& [loop, transport, metadata, sources, metrics, stats] = environment_;
-  coordinator_.emplace(loop, metadata, transport, node_.id(),
-                       [this](std::string_view group) { return node_.coordinators_.shard_of(group) == number_; });
+  coordinator_.emplace(
+      loop, metadata, transport, node_.id(),
+      [this](std::string_view group) { return node_.coordinators_.shard_of(group) == number_; },
+      node_.options_.leader.memory.group_members);
   kafka::Options options = node_.options_.kafka;
   options.directory = node_.options_.directory;
+  options.memory = node_.options_.leader.memory;
   options.topic_defaults = broker_->topic_defaults();
   options.topic_defaults.max_message_bytes = node_.options_.kafka.topic_defaults.max_message_bytes;
   const auto quorum = [this](kafka::QuorumDone done) {
@@ -251,7 +254,9 @@ void Shard::open_mirrors() {
                                    .network = environment_.sources,
                                    .self = node_.id(),
                                    .owns = std::bind_front(&broker::Broker::owns, &*broker_),
-                                   .topic_defaults = kafka_->options.topic_defaults});
+                                   .topic_defaults = kafka_->options.topic_defaults,
+                                   .max_bytes_in_flight = node_.options_.leader.memory.mirrored,
+                                   .bytes_in_flight = mirrored_bytes_});
   router_->set_mirror_sources(*mirrors_);
 }
 
@@ -263,6 +268,22 @@ void Shard::follow_cluster_size() {
   set_write_mode(*environment_.metadata.view());
   cluster_size_ = environment_.metadata.subscribe(
       [set_write_mode](const metadata::ViewPtr&, const metadata::ViewPtr& now) { set_write_mode(*now); });
+}
+
+MemoryAmounts Shard::memory() {
+  MemoryAmounts used{.writes = broker_->admission().memory(),
+                     .state_texts = broker_->state_texts().cached_bytes(),
+                     .decompressed = broker_->sealed_reader().decompressed().used(),
+                     .recompressed = broker_->compressor().grown_bytes(),
+                     .group_members = coordinator_->memory_bytes(),
+                     .kafka_producers = broker_->producers().led_kafka_producers(),
+                     .partition_reads = broker_->partition_reader().partitions_in_flight(),
+                     .fetch_session_partitions = kafka_->session_partitions->count,
+                     .share_session_partitions = kafka_->share_session_partitions->count,
+                     .mirrored = *mirrored_bytes_};
+  used += store_->memory();
+  used += broker_->leaders().follower_windows().memory();
+  return used;
 }
 
 io::Flow<> Shard::survey(ProblemSurvey::Done done) {

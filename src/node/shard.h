@@ -59,6 +59,8 @@ class Shard {
     under_replicated_.start(scan_under_replicated(restarted, std::move(done)));
   }
 
+  /// What is in use, apart from the connections.
+  MemoryAmounts memory();
   std::uint32_t number() const { return number_; }
   const std::shared_ptr<Counters>& counters() const { return counters_; }
   storage::ShardStore& store() const { return *store_; }
@@ -95,6 +97,7 @@ class Shard {
   std::optional<controller::FileDeletion> file_deletion_;
   std::optional<cleaner::Cleaner> cleaner_;
   std::optional<backup::ShardBackup> backup_;  // none without a bucket
+  const std::shared_ptr<std::size_t> mirrored_bytes_ = std::make_shared<std::size_t>(0);
   std::optional<mirror::ShardMirrors> mirrors_;
   std::optional<text::Router> router_;
   broker::BatchWriter writer_;

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "base/limits.h"
+#include "base/memory_pools.h"
 #include "io/transport.h"
 #include "metadata/metadata_client.h"
 #include "sealed/sealed_reader.h"
@@ -20,6 +21,7 @@ struct Context {
   sealed::SealedReader& reader;
   NodeId self;
   io::Duration life = limits::kKafkaProducerLife;  ///< --producer-id-expiration-ms
+  MemoryAmounts memory = kLargestMemory;           ///< the limits
 };
 
 // How far a snapshot may lag behind the log, in bytes of batches.

@@ -100,7 +100,7 @@ void PartitionProducers::release() {
 
 Status PartitionProducers::evict_if_full() {
   const bool shard_full =
-      shard_.led_kafka_producers() >= limits::kMaxShardKafkaProducers && kafka_producers_ >= limits::kMinKafkaProducers;
+      shard_.led_kafka_producers() >= context_.memory.kafka_producers && kafka_producers_ >= limits::kMinKafkaProducers;
   if (!shard_full && kafka_producers_ < limits::kMaxKafkaProducers) return {};
   if (snapshot_->table.forget_one_silent_since(context_.loop.turn_time() - limits::kKafkaProducerRetryTime)) {
     update_count();
@@ -109,7 +109,7 @@ Status PartitionProducers::evict_if_full() {
   if (!refuses_new()) {
     const std::string limit = shard_full
                                   ? fmt::format("a shard has reached its limit of {} pairs of producer and partition",
-                                                limits::kMaxShardKafkaProducers)
+                                                context_.memory.kafka_producers)
                                   : fmt::format("topic {} has reached its limit of {}",
                                                 PartitionNames::of(segment_.partition), limits::kMaxKafkaProducers);
     log_refusal(fmt::format("new idempotent producers are refused: {}. {}", limit, kTooManyAdvice));
@@ -120,7 +120,7 @@ Status PartitionProducers::evict_if_full() {
 
 void PartitionProducers::forget_silent() {
   if (!owns_table()) return;
-  const io::Duration life = shard_.life_at(shard_.led_kafka_producers(), limits::kMaxShardKafkaProducers);
+  const io::Duration life = shard_.life_at(shard_.led_kafka_producers(), context_.memory.kafka_producers);
   snapshot_->table.forget_silent_since(context_.loop.turn_time() - life);
   update_count();
 }

@@ -16,8 +16,6 @@ namespace {
 
 constexpr auto kMaintenanceInterval = std::chrono::seconds(5);
 constexpr auto kStopSaveTimeout = std::chrono::seconds(3);
-/// With three replicas, a shard follows twice as many partitions as it leads.
-constexpr std::size_t kMaxFollowedKafkaProducers = 2 * limits::kMaxShardKafkaProducers;
 /// From this many closed ranges on, it is worth a barrier to learn which of their transactions are finished.
 constexpr std::size_t kManyClosedRanges = 16;
 
@@ -112,7 +110,8 @@ io::Flow<> ShardProducers::maintain() {
   std::vector<PartitionId> ids;
   ids.reserve(replicas_.size());
   for (const auto& [id, each] : replicas_) ids.push_back(id);
-  const io::Duration life = life_at(followed_kafka_producers_, kMaxFollowedKafkaProducers);
+  // With three replicas, a shard follows twice as many partitions as it leads.
+  const io::Duration life = life_at(followed_kafka_producers_, 2 * context_.memory.kafka_producers);
   std::size_t followed = 0;
   std::vector<std::pair<PartitionId, LogPosition>> with_closed_ranges;
   co_await metadata::scan_in_steps(context_.loop, ids.size(), [&](std::size_t i) -> std::size_t {

@@ -114,8 +114,8 @@ class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
   Offset next_;                  // first record not sent
   std::uint64_t next_hash_ = 0;  // hash of the content before next_
   Offset durable_end_;
-  std::size_t in_flight_ = 0;                      // messages
-  UnsentBatches unsent_{window_->unsent_bytes()};  // begin at next_
+  std::size_t in_flight_ = 0;                // messages
+  UnsentBatches unsent_{window_->unsent()};  // begin at next_
   bool reading_ = false;
   // The last response was an ack, so the follower knows the partition and will not delay a bundle to learn of it.
   bool acknowledged_ = false;

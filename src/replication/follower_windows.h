@@ -13,8 +13,10 @@
 
 #include "base/ids.h"
 #include "base/limits.h"
+#include "base/memory_pools.h"
 #include "io/admission.h"
 #include "io/callback_guard.h"
+#include "replication/unsent_batches.h"
 
 namespace walrus::replication {
 
@@ -23,12 +25,13 @@ class FollowerWindow {
   /// Longer than that of the clients' writes, so that the window limits only a follower that the quorum does not need.
   static constexpr auto kTarget = 2 * limits::kWriteDelayTarget;
 
-  /// `falls_behind` runs now and then while the follower is only a little slower than its leaders.
-  explicit FollowerWindow(io::Loop& loop, std::function<void()> falls_behind = [] {});
+  /// `falls_behind` runs now and then while the follower is only a little slower than its leaders. `memory` is for two
+  /// followers.
+  explicit FollowerWindow(
+      io::Loop& loop, const MemoryAmounts& memory = kLargestMemory, std::function<void()> falls_behind = [] {});
 
   io::Admission& admission() { return admission_; }
-  /// Of the UnsentBatches of all links to this follower.
-  std::size_t& unsent_bytes() { return unsent_bytes_; }
+  UnsentBatches::Budget& unsent() { return unsent_; }
   void on_appended(std::uint64_t bytes) { appended_bytes_ += bytes; }
   void on_acknowledged(std::uint64_t bytes, io::TimePoint now) {
     acknowledged_bytes_ += bytes;
@@ -43,7 +46,7 @@ class FollowerWindow {
   io::Admission admission_;
   const std::function<void()> falls_behind_;
   io::TimePoint acknowledged_at_ = io::TimePoint::min();
-  std::size_t unsent_bytes_ = 0;
+  UnsentBatches::Budget unsent_;
   std::uint64_t appended_bytes_ = 0;  // these two since the last comparison
   std::uint64_t acknowledged_bytes_ = 0;
   io::Timer comparison_;
@@ -83,7 +86,10 @@ class OwnDisk final : public io::Stage {
 class FollowerWindows {
  public:
   /// `writes` admits the shard's clients, and outlives the object.
-  explicit FollowerWindows(io::Admission& writes) : writes_(writes) { writes.add_stage(*own_disk_); }
+  explicit FollowerWindows(io::Admission& writes, const MemoryAmounts& memory = kLargestMemory)
+      : writes_(writes), memory_(memory) {
+    writes.add_stage(*own_disk_);
+  }
 
   const std::shared_ptr<OwnDisk>& own_disk() const { return own_disk_; }
   bool is_overloaded() const { return writes_.is_overloaded(); }
@@ -99,9 +105,12 @@ class FollowerWindows {
   io::Loop& loop() const { return writes_.loop(); }
 
   std::shared_ptr<FollowerWindow> of(NodeId follower);
+  /// The amounts `unsent_batches` and `follower_windows`.
+  MemoryAmounts memory() const;
 
  private:
   io::Admission& writes_;
+  const MemoryAmounts memory_;
   const std::shared_ptr<OwnDisk> own_disk_ = std::make_shared<OwnDisk>(writes_.loop());
   std::map<NodeId, std::shared_ptr<FollowerWindow>> windows_;
   io::CallbackGuard guard_;

@@ -6,10 +6,10 @@
 namespace walrus::replication {
 
 void UnsentBatches::add(const SharedBytes& batch, Offset first, Offset end) {
-  const bool has_room = bytes_of_all_ + batch.size() <= kMaxBytes && batches_.size() < kMaxBatches;
+  const bool has_room = budget_.bytes + batch.size() <= budget_.max_bytes && batches_.size() < kMaxBatches;
   if (!has_room || (!empty() && first != end_)) return;
   batches_.push_back(batch);
-  bytes_of_all_ += batch.size();
+  budget_.bytes += batch.size();
   end_ = end;
 }
 
@@ -23,7 +23,7 @@ std::size_t UnsentBatches::front_bytes(std::size_t max_bytes) const {
 }
 
 std::vector<SharedBytes> UnsentBatches::take(std::size_t bytes) {
-  bytes_of_all_ -= bytes;
+  budget_.bytes -= bytes;
   auto end = batches_.begin();
   for (; bytes > 0; ++end) bytes -= end->size();
   if (end == batches_.end()) return std::exchange(batches_, {});
@@ -32,6 +32,6 @@ std::vector<SharedBytes> UnsentBatches::take(std::size_t bytes) {
   return taken;
 }
 
-void UnsentBatches::clear() { bytes_of_all_ -= total_size(std::exchange(batches_, {})); }
+void UnsentBatches::clear() { budget_.bytes -= total_size(std::exchange(batches_, {})); }
 
 }  // namespace walrus::replication

@@ -7,19 +7,21 @@
 
 #include "base/bytes.h"
 #include "base/ids.h"
-#include "base/limits.h"
 
 namespace walrus::replication {
 
 class UnsentBatches {
  public:
-  /// For all links of a shard to one follower.
-  static constexpr std::size_t kMaxBytes = 16 * limits::kMiB;
+  /// Of all links of a shard to one follower.
+  struct Budget {
+    std::size_t max_bytes = 0;
+    std::size_t bytes = 0;
+  };
   /// For one link. take() moves those that stay.
   static constexpr std::size_t kMaxBatches = 4'096;
 
-  /// `bytes_of_all` counts for those links, and outlives the object.
-  explicit UnsentBatches(std::size_t& bytes_of_all) : bytes_of_all_(bytes_of_all) {}
+  /// `budget` outlives the object.
+  explicit UnsentBatches(Budget& budget) : budget_(budget) {}
   ~UnsentBatches() { clear(); }
   UnsentBatches(const UnsentBatches&) = delete;
   UnsentBatches& operator=(const UnsentBatches&) = delete;
@@ -34,7 +36,7 @@ class UnsentBatches {
   void clear();
 
  private:
-  std::size_t& bytes_of_all_;
+  Budget& budget_;
   std::vector<SharedBytes> batches_;
   Offset end_;
 };

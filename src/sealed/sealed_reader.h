@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "base/ids.h"
+#include "base/memory_pools.h"
 #include "io/transport.h"
 #include "metadata/metadata_client.h"
 #include "sealed/abort_index.h"
@@ -19,8 +20,9 @@ namespace walrus::sealed {
 
 class SealedReader {
  public:
-  SealedReader(storage::ShardStore& store, metadata::MetadataClient& metadata, io::Transport& transport, NodeId self)
-      : store_(store), metadata_(metadata), transport_(transport), self_(self) {}
+  SealedReader(storage::ShardStore& store, metadata::MetadataClient& metadata, io::Transport& transport, NodeId self,
+               std::size_t max_decompressed_bytes = kLargestMemory.decompressed)
+      : store_(store), metadata_(metadata), transport_(transport), self_(self), decompressed_(max_decompressed_bytes) {}
 
   /// Called with each segment whose replica on this node turned out to be damaged when it was read.
   using OnDamage = std::function<void(storage::SegmentKey)>;

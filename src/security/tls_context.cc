@@ -10,8 +10,6 @@
 namespace walrus::security {
 namespace {
 
-constexpr std::size_t kReadBytes = 64 << 10;  // of ciphertext, with one system call
-
 /// A node has nobody to ask for a pass phrase.
 int no_pass_phrase(char*, int, int, void* requested) {
   *static_cast<bool*>(requested) = true;
@@ -47,7 +45,6 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsFiles& files
   SSL_CTX_set_num_tickets(context, 0);
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);  // an idle connection holds no buffers
   SSL_CTX_set_read_ahead(context, 1);
-  SSL_CTX_set_default_read_buffer_len(context, kReadBytes);
   SSL_CTX_set_verify(context, verify_mode(is_server, other), nullptr);
   if (!files.certificate.empty()) WALRUS_TRY(self->use_certificate(files));
   if (!is_server || other != OtherSide::kUnknown) WALRUS_TRY(self->use_trust(files));

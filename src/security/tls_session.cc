@@ -23,7 +23,8 @@
 namespace walrus::security {
 namespace {
 
-constexpr std::size_t kRecordBytes = 16 << 10;  // max plaintext of one TLS record
+constexpr std::size_t kRecordBytes = 16 << 10;                // max plaintext of one TLS record
+constexpr std::size_t kMaxReadAheadBytes = 4 * kRecordBytes;  // of ciphertext, with one system call
 constexpr std::size_t kMaxEncryptBytes = 4 * kRecordBytes;
 /// More unsent bytes than this mean that the other side provokes TLS messages (alerts, handshakes) and does not read.
 constexpr std::size_t kMaxUnsentBytes = 4 * kMaxEncryptBytes;
@@ -156,9 +157,25 @@ bool TlsSession::has_buffered_input() const {
          (SSL_get_shutdown(tls_) & SSL_RECEIVED_SHUTDOWN) != 0;
 }
 
+std::size_t TlsSession::extra_bytes() const {
+  return (SSL_has_pending(tls_) == 1 ? read_ahead_bytes_ : 0) + ciphertext_.size();
+}
+
+std::size_t TlsSession::state_bytes() const {
+  constexpr std::size_t kStateBytes = 16 << 10;
+  constexpr std::size_t kRecordBufferBytes = 20 << 10;
+  const bool holds_record = !established() || (SSL_has_pending(tls_) == 1 && read_ahead_bytes_ == 0);
+  return kStateBytes + (holds_record ? kRecordBufferBytes : 0);
+}
+
 Moved TlsSession::read(std::span<char> buffer) {
   Moved moved;
   receivable_ = 2 * std::max(buffer.size(), kRecordBytes);
+  // OpenSSL allocates its buffer when it has none, with at least the size of a record.
+  if (SSL_has_pending(tls_) == 0) {
+    read_ahead_bytes_ = established() && buffer.size() >= kMaxReadAheadBytes ? kMaxReadAheadBytes : 0;
+    SSL_set_default_read_buffer_len(tls_, read_ahead_bytes_);
+  }
   while (moved.bytes < buffer.size()) {
     if (broken_) {
       moved.end = Moved::End::kBroken;

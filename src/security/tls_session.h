@@ -62,6 +62,11 @@ class TlsSession {
   std::size_t committed_bytes() const { return committed_; }
   /// read() has data or an end to report, although the socket may not be readable.
   bool has_buffered_input() const;
+  /// The memory that it holds for unsent bytes, and for reading ahead. A read() into a small buffer does not read
+  /// ahead.
+  std::size_t extra_bytes() const;
+  /// About the rest of its memory: OpenSSL's state, and the buffer of a record that is not read to its end.
+  std::size_t state_bytes() const;
   /// Tells the other side that nothing more comes. Does not wait.
   void finish();
 
@@ -87,9 +92,10 @@ class TlsSession {
   const int socket_;
   const std::string host_;
   const std::shared_ptr<const Trust> trust_;
-  std::string ciphertext_;      // not yet sent
-  std::size_t committed_ = 0;   // the caller's bytes in ciphertext_
-  int socket_error_ = 0;        // errno of the last read
+  std::string ciphertext_;     // not yet sent
+  std::size_t committed_ = 0;  // the caller's bytes in ciphertext_
+  int socket_error_ = 0;       // errno of the last read
+  std::size_t read_ahead_bytes_ = 0;
   std::size_t receivable_ = 0;  // bytes that this call may still receive
   bool awaits_bytes_ = false;   // the last call has used all that had come
   bool ended_ = false;          // the socket has reached the end of its stream

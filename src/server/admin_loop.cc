@@ -29,6 +29,17 @@ http::PortOptions port_options(const Config& config, bool upgraded, std::size_t 
           .max_connections = max_connections};
 }
 
+net::SessionOptions session_options(const ThreadContext& shards, io::Loop& loop, std::shared_ptr<Counters> counters) {
+  const std::size_t bytes = shards.config.memory.http_connections;
+  return {.max_client_bytes = bytes,
+          .max_large_frames_bytes = bytes,
+          .bytes_per_second = shards.config.client_bytes_per_second,
+          .node = shards.config.node_id,
+          .user_rates = &shards.security.user_rates(),
+          .loop = &loop,
+          .counters = std::move(counters)};
+}
+
 }  // namespace
 
 AdminLoop::AdminLoop(io::AsioLoop& loop, ThreadContext& shards, NodeSide node, std::size_t max_connections)
@@ -47,7 +58,9 @@ AdminLoop::AdminLoop(io::AsioLoop& loop, ThreadContext& shards, NodeSide node, s
               .reader = reader_,
               .own_counters = *counters_,
               .node =
-                  [this](auto done) {
+                  [this, &shards](auto done) {
+                    shards.report_memory(shards.config.shards, {.http_connections = sessions_.buffered_bytes(),
+                                                                .http_scans = context_.scan_bytes});
                     node_.loop.post([this, done = io::on_loop(loop_, std::move(done))]() mutable {
                       node_.metrics(std::move(done));
                     });
@@ -71,14 +84,10 @@ AdminLoop::AdminLoop(io::AsioLoop& loop, ThreadContext& shards, NodeSide node, s
                      node_.loop.post([this, probe, done = io::on_loop(loop_, std::move(done))]() mutable {
                        done(node_.fault(probe));
                      });
-                   }},
-      sessions_(loop.context(),
-                {.bytes_per_second = shards.config.client_bytes_per_second,
-                 .node = self_,
-                 .user_rates = &shards.security.user_rates(),
-                 .loop = &loop,
-                 .counters = counters_},
-                connections_) {
+                   },
+               .decompressed = storage::DecompressionBudget(shards.config.memory.http_scans / 2),
+               .max_scan_bytes = shards.config.memory.http_scans},
+      sessions_(loop.context(), session_options(shards, loop, counters_), connections_) {
   connections_->next_id = shards.connections->next_id;
   all_sessions_.shards.push_back({.loop = &loop, .service = &sessions_});
   access_.authorizer.on_change([this] { sessions_.on_access_change(); });

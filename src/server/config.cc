@@ -21,6 +21,7 @@
 #include "server/security_checks.h"
 #include "server/setting.h"
 #include "server/setting_names.h"
+#include "server/sized_settings.h"
 #include "settings/config_file.h"
 
 namespace walrus::server {
@@ -330,9 +331,6 @@ Result<std::variant<Config, Information>> read_config(const std::vector<std::str
   };
   const GivenSettings dev = line.dev ? dev_defaults(is_given("kafka-listeners")) : GivenSettings();
   config.temporary_data = line.dev && !is_given("data-dir");
-  config.shards = sized_defaults().shards;
-  config.metadata_bytes = sized_defaults().metadata_bytes;
-  config.cleaner_map_bytes = sized_defaults().cleaner_map_bytes;
   for (const Setting& setting : settings()) {
     config.origins.push_back({setting.name, setting.value.empty() ? "false" : setting.default_text, "default"});
     // Precedence; the values of different sources are not mixed.
@@ -347,6 +345,7 @@ Result<std::variant<Config, Information>> read_config(const std::vector<std::str
       break;
     }
   }
+  size_settings(config, own_limits(), [&](const char* name) { return is_given(name) || dev.contains(name); });
   if (is_every_address(config.advertised_host())) {
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("--raft-host {}: no other node can connect to that; say how to reach this one with "

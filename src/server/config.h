@@ -17,6 +17,7 @@
 #include "base/ids.h"
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/memory_pools.h"
 #include "base/result.h"
 #include "base/sync_policy.h"
 #include "http/api_mode.h"
@@ -68,7 +69,9 @@ struct Config {
   std::vector<std::string> join;      ///< internal addresses of members, --join and --initial-peer together
   std::string log_file;
   log::Level log_level = log::Level::kInfo;
-  std::uint32_t shards = 0;  ///< 0 only before read_config(): cores, at most limits::kMaxShards
+  std::uint64_t memory_bytes = 0;         ///< 0 only before read_config()
+  MemoryAmounts memory = kLargestMemory;  ///< the limits that follow from it (sized_settings.h)
+  std::uint32_t shards = 0;               ///< 0 only before read_config(): cores, at most limits::kMaxShards
   std::size_t max_frame_bytes = limits::kMaxFrameBytes;
   std::size_t max_connections = limits::kMaxConnections;
   std::uint64_t client_bytes_per_second = 0;  ///< of one connection; 0: no limit
@@ -131,7 +134,7 @@ struct Config {
   std::chrono::seconds backup_interval{300};
   std::chrono::seconds bucket_keep = std::chrono::hours(72);
   std::uint64_t bucket_bytes_per_second = 128 * limits::kMiB;
-  std::size_t bucket_cache_bytes = 64 * limits::kMiB;
+  std::size_t bucket_cache_bytes = kLargestMemory.bucket_cache;
   std::uint64_t evict_above_percent = 85;
   std::optional<RestoreFlags> restore;
   bool force_new_cluster = false;  ///< only a flag, so that no file or variable repeats it at each start

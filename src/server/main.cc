@@ -15,7 +15,9 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/standard_streams.h"
+#include "cursors/batch_cache.h"
 #include "oidc/provider.h"
+#include "server/allocator.h"
 #include "server/config.h"
 #include "server/early_signal.h"
 #include "server/force_new_cluster.h"
@@ -24,6 +26,7 @@
 #include "server/restore_node.h"
 #include "server/server.h"
 #include "server/setting_names.h"
+#include "server/sized_settings.h"
 #include "server/temporary_directory.h"
 #include "server/try_bucket.h"
 
@@ -151,6 +154,9 @@ int main(int argc, char** argv) {
     log::debug("protobuf: {}", text);
   });
   for (const std::string& warning : config.warnings) log::warn("{}", warning);
+  log::info("{}", server::describe_memory(config));
+  cursors::BatchCache::limit_all(config.memory.cursor_caches);
+  server::return_unused_memory(config.memory_bytes);
   raise_descriptor_limit();
   server::TemporaryDirectory temporary;  // outlives the node
   if (config.temporary_data) {

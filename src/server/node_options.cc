@@ -2,6 +2,7 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <fcntl.h>
 
 #include "server/process_limits.h"
@@ -36,9 +37,13 @@ node::Options node_options(const Config& config, io::Disk& disk, const Uuid& dis
                      .fsync = config.fsync,
                      .monitor_interval = config.monitor_interval,
                      .restart_grace = config.repair_grace,
-                     .producer_life = config.producer_life},
-          .engine = {.wal_erase_delay = limits::kWalEraseDelay,
-                     .read_cache_bytes = limits::kReadCacheBytes,
+                     .producer_life = config.producer_life,
+                     .memory = config.memory},
+          .engine = {.wal_max_queued_bytes = config.memory.wal_queue,
+                     .wal_erase_delay = limits::kWalEraseDelay,
+                     .max_unwritten_bytes = std::min(config.memory.unwritten / 3, limits::kMaxUnwrittenBytes),
+                     .max_unwritten_stalled_bytes = config.memory.unwritten,
+                     .read_cache_bytes = config.memory.read_cache,
                      .max_segment_files = storage::share_of_open_files(disk, config.shards)},
           .kafka = {.address = listeners.empty() ? "" : listeners.front().advertised,
                     .listeners = named_addresses(listeners),
@@ -71,6 +76,17 @@ metadata::MetadataServiceOptions metadata_options(const Config& config, const st
           .heartbeat = config.election_timeout / 10,
           .known_level = config.max_metadata_level,
           .metadata_bytes = config.metadata_bytes};
+}
+
+net::PeerIdentity peer_identity(const Config& config, const Identity& identity, const Uuid& boot_id,
+                                const std::string& address, const std::string& test_copy) {
+  return {.cluster_id = identity.cluster_id,
+          .node_id = config.node_id,
+          .disk_id = identity.disk_id,
+          .boot_id = boot_id,
+          .peer_address = address,
+          .metadata_level = config.max_metadata_level,
+          .test_copy = test_copy};
 }
 
 backup::Options backup_options(const Config& config, bool is_test_copy) {

@@ -8,16 +8,11 @@
 #include <sched.h>
 #include <sstream>
 #include <thread>
+#include <unistd.h>
 #include <vector>
-
-#include "base/limits.h"
-#include "base/log.h"
 
 namespace walrus::server {
 namespace {
-
-/// What a shard's queues and caches take when they are all full, with the buffers of its clients.
-constexpr std::uint64_t kMemoryPerShard = 384 * limits::kMiB;
 
 std::string content_of(const std::string& path) {
   std::ifstream file(path);
@@ -100,29 +95,9 @@ std::function<std::chrono::nanoseconds()> own_processor_grant() {
 ProcessLimits own_limits() {
   ProcessLimits granted = cgroup_limits(content_of("/proc/self/cgroup"), "/sys/fs/cgroup");
   granted.processors = std::min(granted.processors, allowed_processors());
+  const auto machine_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
+  granted.memory_bytes = std::min(granted.memory_bytes, machine_bytes);
   return granted;
-}
-
-SizedDefaults defaults_within(const ProcessLimits& granted) {
-  // The other half of the processors is left to the kernel, for the network and synced writes
-  // (docs/internals/adr/0011).
-  const std::uint64_t shards = std::min<std::uint64_t>(granted.processors / 2, granted.memory_bytes / kMemoryPerShard);
-  const std::uint64_t mebibytes = granted.memory_bytes / limits::kMiB;
-  const auto share = [mebibytes](std::uint64_t divisor, std::uint64_t most) {
-    return std::clamp(mebibytes / divisor * limits::kMiB, limits::kMiB, most);
-  };
-  // At its peak the metadata takes three times its budget (docs/operating/sizing.md).
-  return {.shards = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(shards, 1, limits::kMaxShards)),
-          .metadata_bytes = share(3, limits::kMetadataBytes),
-          .cleaner_map_bytes = share(8, limits::kKeyMapBytes)};
-}
-
-std::size_t max_clients(std::size_t wanted, std::size_t files) {
-  const std::size_t client_limit = files - files / 3;
-  if (wanted <= client_limit) return wanted;
-  log::info("{} client connections at a time instead of {}: the process may have {} files open", client_limit, wanted,
-            files);
-  return client_limit;
 }
 
 }  // namespace walrus::server

@@ -26,19 +26,7 @@ std::function<std::chrono::nanoseconds()> processor_grant(const std::string& mem
                                                           std::uint32_t processors);
 std::function<std::chrono::nanoseconds()> own_processor_grant();
 
-/// The limits of this process, from its control groups and its CPU affinity mask.
+/// The limits of this process, from its control groups, its CPU affinity mask and the machine's memory.
 ProcessLimits own_limits();
-
-/// The settings whose defaults depend on the limits.
-struct SizedDefaults {
-  std::uint32_t shards = 1;
-  std::uint64_t metadata_bytes = 0;
-  std::uint64_t cleaner_map_bytes = 0;
-};
-SizedDefaults defaults_within(const ProcessLimits& granted);
-
-/// The limit on client connections. A third of the `files` that the process may have open is for storage, Raft and
-/// other nodes.
-std::size_t max_clients(std::size_t wanted, std::size_t files);
 
 }  // namespace walrus::server

@@ -11,9 +11,9 @@
 #include "base/log.h"
 #include "server/copy_guard.h"
 #include "server/early_signal.h"
+#include "server/file_budget.h"
 #include "server/listen_host.h"
 #include "server/probes.h"
-#include "server/process_limits.h"
 #include "server/restore_node.h"
 #include "server/setting.h"
 #include "server/systemd.h"
@@ -249,9 +249,10 @@ void Server::reload_settings() {
   node_->pause_cleaning(now->cleaner_paused);
   node_->set_retention_times(now->retention_times);
   node_->volume().set_reserve(now->disk_reserve_bytes);
-  const std::size_t client_limit = max_clients(now->max_connections, disk_.max_open_files());
+  const std::size_t client_limit = max_clients(now->max_connections, disk_.max_open_files(), config_.shards);
   listener_->set_max_connections(client_limit);
   for (const auto& port : kafka_ports_) port->set_max_connections(client_limit);
+  thread_context_->memory->set_max_connections(client_limit);
   for (const auto& shard : shards_) shard->set_client_limits(now->max_frame_bytes, now->client_bytes_per_second);
 }
 

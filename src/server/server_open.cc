@@ -5,8 +5,8 @@
 #include "base/log.h"
 #include "node/node_table.h"
 #include "server/copy_guard.h"
+#include "server/file_budget.h"
 #include "server/node_options.h"
-#include "server/process_limits.h"
 #include "server/server.h"
 #include "server/status_only.h"
 #include "server/wal_check.h"
@@ -84,13 +84,8 @@ Status Server::bind_ports() {
 }
 
 Status Server::open_node() {
-  const net::PeerIdentity self{.cluster_id = identity_.cluster_id,
-                               .node_id = config_.node_id,
-                               .disk_id = identity_.disk_id,
-                               .boot_id = Uuid(loop_.random(), loop_.random()),
-                               .peer_address = peer_address_,
-                               .metadata_level = config_.max_metadata_level,
-                               .test_copy = test_copy_};
+  const net::PeerIdentity self =
+      peer_identity(config_, identity_, Uuid(loop_.random(), loop_.random()), peer_address_, test_copy_);
   const auto check = [this](NodeId node, const Uuid& disk_id, std::uint32_t level) {
     return node::check_against_node_table(*node_->view(), node, disk_id, level);
   };
@@ -128,7 +123,8 @@ Status Server::open_node() {
       .access_at_start = access_at_start(config_, *security_, stored),
       .metrics = metrics,
       .stats = [this](access::Caller client, auto done) { admin_->overview(std::move(client), std::move(done)); },
-      .peers = peers});
+      .peers = peers,
+      .node_loop = loop_});
   thread_context_->self.cluster_id = identity_.cluster_id;
   sampler_ = std::make_unique<MetricsSampler>(loop_, disk_, *thread_context_,
                                               stored != nullptr ? stored->partition_count() : 0);
@@ -177,8 +173,10 @@ void Server::open_ports() {
                                      node_->metadata().on_member_calls(member.peer_address, member.cluster_id);
                                    },
                                .tls = security_->certificates().called_by_nodes()});
-  const std::size_t client_limit = max_clients(config_.max_connections, disk_.max_open_files());
-  listener_ = std::make_unique<net::Listener>(std::move(client_port_), std::move(text), connections_, client_limit);
+  const std::size_t client_limit = max_clients(config_.max_connections, disk_.max_open_files(), config_.shards);
+  const std::size_t refused = divide_files(disk_.max_open_files(), config_.shards).refused;
+  listener_ =
+      std::make_unique<net::Listener>(std::move(client_port_), std::move(text), connections_, client_limit, refused);
   for (std::size_t i = 0; i < kafka_listeners_.size(); ++i) {
     const KafkaListener& listener = kafka_listeners_[i];
     std::vector<net::Listener::Shard> kafka;
@@ -186,14 +184,14 @@ void Server::open_ports() {
     for (const auto& shard : shards_) {
       kafka.push_back(shard->kafka_clients(listener, security_->certificates().kafka_clients(listener)));
     }
-    kafka_ports_.push_back(
-        std::make_unique<net::Listener>(std::move(kafka_acceptors_[i]), std::move(kafka), connections_, client_limit));
+    kafka_ports_.push_back(std::make_unique<net::Listener>(std::move(kafka_acceptors_[i]), std::move(kafka),
+                                                           connections_, client_limit, refused));
   }
+  thread_context_->memory->set_max_connections(client_limit);
 }
 
 void Server::open_admin_loop() {
-  const std::size_t max_connections =
-      std::clamp(disk_.max_open_files() / 8, limits::kMonitoringConnections * 3 / 2, limits::kMaxHttpConnections);
+  const FileBudget files = divide_files(disk_.max_open_files(), config_.shards);
   const auto sample = std::bind_front(&MetricsSampler::sample, sampler_.get());
   admin_ = std::make_unique<AdminLoop>(admin_loop_, *thread_context_,
                                        AdminLoop::NodeSide{.loop = loop_,
@@ -201,11 +199,11 @@ void Server::open_admin_loop() {
                                                            .metrics = sample,
                                                            .fault = [this](http::Probe probe) { return fault(probe); },
                                                            .status_only = status_only_},
-                                       max_connections);
+                                       files.http_clients);
   if (!admin_port_) return;
   admin_listener_ = std::make_unique<net::Listener>(
       std::move(admin_port_), std::vector{admin_->http_clients(security_->certificates().admin())},
-      admin_->connections(), max_connections);
+      admin_->connections(), files.http_clients, files.refused);
 }
 
 }  // namespace walrus::server

@@ -33,11 +33,6 @@ std::vector<Setting> make_settings() {
 
 }  // namespace
 
-const SizedDefaults& sized_defaults() {
-  static const SizedDefaults defaults = defaults_within(own_limits());
-  return defaults;
-}
-
 const std::vector<Setting>& settings() {
   static const std::vector<Setting> all = make_settings();
   return all;

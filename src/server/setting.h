@@ -8,7 +8,6 @@
 
 #include "base/result.h"
 #include "server/config.h"
-#include "server/process_limits.h"
 
 namespace walrus::server {
 
@@ -30,8 +29,5 @@ const std::vector<Setting>& settings();
 /// Logs each setting that differs in `now`, and copies those that can change at run time into `in_force`. Returns true
 /// if it copied any.
 bool note_changed_settings(std::vector<Origin>& in_force, const std::vector<Origin>& now);
-
-/// The defaults that fit the processor and memory limits of this process.
-const SizedDefaults& sized_defaults();
 
 }  // namespace walrus::server

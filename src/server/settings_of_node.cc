@@ -6,11 +6,13 @@
 #include <string>
 #include <utility>
 
+#include "base/memory_pools.h"
 #include "base/text_encoding.h"
 #include "net/tcp_acceptor.h"
 #include "protocol/topic_name.h"
 #include "server/setting_parsers.h"
 #include "server/setting_tables.h"
+#include "server/sized_settings.h"
 
 namespace walrus::server {
 namespace {
@@ -38,6 +40,13 @@ Status assign_test_copy(Config& config, const std::string& value) {
   }
   config.test_copy = value;
   return {};
+}
+
+Status assign_memory(Config& config, const std::string& text) {
+  WALRUS_ASSIGN(config.memory_bytes, parse_size(text));
+  if (config.memory_bytes >= min_memory_bytes(1)) return {};
+  return fail(ErrorCode::kInvalidArgument, fmt::format("'{}' is {} bytes, and the minimum is {}MiB", text,
+                                                       config.memory_bytes, min_memory_bytes(1) / limits::kMiB));
 }
 
 Status assign_level(Config& config, const std::string& value) {
@@ -156,6 +165,11 @@ std::vector<Setting> process_settings() {
        .default_text = "info",
        .help = "trace, debug, info, warn, error or off",
        .assign = assign_level},
+      {.name = "memory-bytes",
+       .value = "BYTES",
+       .default_text = to_string(sized_defaults().memory_bytes),
+       .help = "all the memory that the node may use, such as 512MiB; by default that of its container or machine",
+       .assign = assign_memory},
       {.name = "shards",
        .value = "N",
        .default_text = to_string(sized_defaults().shards),
@@ -168,7 +182,7 @@ std::vector<Setting> process_settings() {
        .assign = number(&Config::max_frame_bytes, 64, limits::kMaxSkippedFrameBytes)},
       {.name = "max-connections",
        .value = "N",
-       .default_text = to_string(limits::kMaxConnections),
+       .default_text = to_string(sized_defaults().max_connections),
        .help = "max client connections",
        .assign = number(&Config::max_connections, 1, 1'000'000)},
       {.name = "client-bytes-per-second",

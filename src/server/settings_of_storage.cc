@@ -6,6 +6,7 @@
 #include "metadata/state/feature_level.h"
 #include "server/setting_parsers.h"
 #include "server/setting_tables.h"
+#include "server/sized_settings.h"
 
 namespace walrus::server {
 namespace {
@@ -175,7 +176,7 @@ std::vector<Setting> bucket_settings() {
        .assign = bound(&Config::bucket_bytes_per_second)},
       {.name = "bucket-cache-bytes",
        .value = "BYTES",
-       .default_text = to_string(defaults.bucket_cache_bytes),
+       .default_text = to_string(sized_defaults().bucket_cache_bytes),
        .help = "memory of each shard for reads from the bucket",
        .assign = number(&Config::bucket_cache_bytes, 4 * limits::kMiB)},
       {.name = "evict-above-percent",

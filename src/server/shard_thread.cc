@@ -15,13 +15,13 @@ namespace walrus::server {
 namespace {
 
 constexpr auto kReplyPoll = std::chrono::milliseconds(5);
-constexpr auto kDelayProbeInterval = std::chrono::milliseconds(500);
+constexpr auto kMeasurementInterval = std::chrono::milliseconds(500);
 
 }  // namespace
 
 Result<std::unique_ptr<ShardThread>> ShardThread::open(ThreadContext& context, std::uint32_t number,
                                                        io::AsioLoop& loop) {
-  std::unique_ptr<ShardThread> self(new ShardThread(loop));
+  std::unique_ptr<ShardThread> self(new ShardThread(context, loop));
   self->metadata_ = context.node.metadata().client_for(loop);
   metadata::MetadataClient& metadata = *self->metadata_;
   net::PeerTransportOptions peers = context.peers;
@@ -49,7 +49,7 @@ Result<std::unique_ptr<ShardThread>> ShardThread::open(ThreadContext& context, s
   WALRUS_ASSIGN(self->shard_, node::Shard::open(context.node, number, environment,
                                                 std::bind_front(&ShardThread::run_on_helper, self.get())));
   self->open_client_side(context);
-  loop.post([shard = self.get()] { shard->measure_loop_delay(); });
+  loop.post([shard = self.get()] { shard->measure_later(); });
   return self;
 }
 
@@ -65,26 +65,29 @@ void ShardThread::open_client_side(ThreadContext& context) {
                                       auto wait) {
     kafka::handle_request(kafka, caller, header, body, std::move(done), std::move(wait));
   };
-  sessions_ =
-      std::make_unique<net::SessionGroup>(loop_.context(),
-                                          net::SessionOptions{.max_frame_bytes = config.max_frame_bytes,
-                                                              .bytes_per_second = config.client_bytes_per_second,
-                                                              .node = config.node_id,
-                                                              .user_rates = &context.security.user_rates(),
-                                                              .quota_usage = &context.security.quota_usage(),
-                                                              .loop = &loop_,
-                                                              .admission = &shard_->broker().admission(),
-                                                              .counters = shard_->counters()},
-                                          context.connections);
+  net::SessionOptions options{.max_frame_bytes = config.max_frame_bytes,
+                              .bytes_per_second = config.client_bytes_per_second,
+                              .node = config.node_id,
+                              .user_rates = &context.security.user_rates(),
+                              .quota_usage = &context.security.quota_usage(),
+                              .loop = &loop_,
+                              .admission = &shard_->broker().admission(),
+                              .fetch_reads = shard_->kafka().fetch_reads.get(),
+                              .counters = shard_->counters()};
+  options.limit_to(config.memory);
+  sessions_ = std::make_unique<net::SessionGroup>(loop_.context(), options, context.connections);
   context.sessions.shards.at(shard_->number()) = {.loop = &loop_, .service = sessions_.get()};
   access_->authorizer.on_change([sessions = sessions_.get()] { sessions->on_access_change(); });
 }
 
 /// A timer is late by as long as the loop was kept from its work.
-void ShardThread::measure_loop_delay() {
-  delay_probe_ = loop_.after(kDelayProbeInterval, [this, due = loop_.now() + kDelayProbeInterval] {
+void ShardThread::measure_later() {
+  measurement_ = loop_.after(kMeasurementInterval, [this, due = loop_.now() + kMeasurementInterval] {
     shard_->counters()->loop_delays.add(loop_.now() - due);
-    measure_loop_delay();
+    MemoryAmounts used = shard_->memory();
+    used += sessions_->memory();
+    if (std::exchange(reported_memory_, used) != used) context_.report_memory(shard_->number(), used);
+    measure_later();
   });
 }
 

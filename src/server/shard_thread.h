@@ -22,6 +22,7 @@
 #include "security/fair_worker.h"
 #include "server/config.h"
 #include "server/kafka_listeners.h"
+#include "server/memory_meter.h"
 #include "server/mirror_network.h"
 #include "server/node_security.h"
 #include "stats/node_metrics.h"
@@ -45,6 +46,13 @@ struct ThreadContext {
   std::function<void(std::move_only_function<void(stats::NodeMetrics)> done)> metrics;
   std::function<void(access::Caller client, TextDone done)> stats;  ///< builds the reply to STATS
   net::PeerTransportOptions peers;  ///< of the node loop; a shard has its own channel and identity check
+  io::Loop& node_loop;
+  std::shared_ptr<MemoryMeter> memory = std::make_shared<MemoryMeter>();  ///< on the node loop
+
+  /// Any thread. As MemoryMeter::set().
+  void report_memory(std::size_t loop, const MemoryAmounts& used) const {
+    node_loop.post([meter = memory, loop, used] { meter->set(loop, used); });
+  }
 };
 
 class ShardThread {
@@ -73,14 +81,16 @@ class ShardThread {
   net::PeerTransport& transport() { return *transport_; }
 
  private:
-  explicit ShardThread(io::AsioLoop& loop) : loop_(loop) {}
-  void measure_loop_delay();
+  ShardThread(const ThreadContext& context, io::AsioLoop& loop) : context_(context), loop_(loop) {}
+  void measure_later();
   void run_on_helper(io::Task task);
   void open_client_side(ThreadContext& context);
   io::Flow<> drain_peers(io::Task done);
 
+  const ThreadContext& context_;
   io::AsioLoop& loop_;
-  io::Timer delay_probe_;
+  io::Timer measurement_;
+  MemoryAmounts reported_memory_;
   std::unique_ptr<metadata::MetadataClient> metadata_;
   std::unique_ptr<net::PeerTransport> transport_;
   std::unique_ptr<access::AuthContext> access_;

@@ -12,6 +12,7 @@
 #include "base/version.h"
 #include "health/judge.h"
 #include "metadata/state/feature_level.h"
+#include "stats/memory.h"
 
 namespace walrus::stats {
 namespace {
@@ -198,6 +199,7 @@ std::string metrics_json(const NodeMetrics& metrics) {
                  {"healed", metrics.repair.healed},
                  {"without_space", metrics.repair.without_space}}},
                {"metadata", metadata_json(metrics)},
+               {"memory", memory_json(metrics.memory)},
                {"tolerance", health::tolerance_json(metrics.tolerance)},
                {"disk_size_bytes", metrics.disk_size_bytes},
                {"disk_growth_bytes_per_day", metrics.disk_growth_bytes_per_day},

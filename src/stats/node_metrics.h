@@ -96,10 +96,11 @@ struct NodeMetrics {
   std::vector<Disk> disks = {};
   std::optional<std::uint64_t> wal_free_bytes = {};  ///< if the WALs have a volume of their own
   bool draining = false;
-  bool is_detached = false;                        ///< also in METRICS
-  std::vector<health::LinkFacts> links = {};       ///< also in METRICS
-  std::optional<BackupFigures> backup = {};        ///< also in METRICS
-  std::vector<admin::MirrorSummary> mirrors = {};  ///< also in METRICS
+  bool is_detached = false;                   ///< also in METRICS
+  std::vector<health::LinkFacts> links = {};  ///< also in METRICS
+  std::optional<BackupFigures> backup = {};   ///< also in METRICS
+  std::vector<admin::MirrorSummary> mirrors = {};
+  health::MemoryFacts memory = {};  ///< also in METRICS
 
   /// Partitions that the metadata shows as unavailable, plus those that this node leads and finds unwritable.
   std::uint64_t partitions_unavailable() const { return health.unavailable + problems.count(ProblemKind::kUnwritable); }

@@ -13,6 +13,7 @@
 #include "metadata/state/nodes/full_disks.h"
 #include "metadata/state/nodes/health.h"
 #include "stats/findings.h"
+#include "stats/memory.h"
 
 namespace walrus::stats {
 namespace {
@@ -35,6 +36,7 @@ Json disk_uses_json(const Report& report) {
 Json report_json(const Report& report) {
   std::vector<float> rates(report.rates().begin(), report.rates().end());
   rates.resize(kNodeColumns);
+  const health::NodeFacts facts = health::parse_facts(report.metrics()).value_or(health::NodeFacts());
   const std::int64_t expires = report.certificate_expires();
   return {{"version", report.version()},
           {"uptime_seconds", report.uptime_ms() / 1'000},
@@ -42,13 +44,14 @@ Json report_json(const Report& report) {
           {"disk_size_bytes", report.disk_size_bytes()},
           {"disk_uses", disk_uses_json(report)},
           {"resident_bytes", report.resident_bytes()},
+          {"memory", memory_json(facts.memory)},
           {"connections", report.connections()},
           {"certificate_expires_seconds", expires == 0 ? Json() : Json(expires)},
           {"copies_made", report.copies_made()},
           {"copies_failed", report.copies_failed()},
           {"damage_found", report.damage_found()},
           {"scrubbed_ms", report.scrubbed_ms() == 0 ? Json() : Json(report.scrubbed_ms())},
-          {"links", links_json(health::parse_facts(report.metrics()).value_or(health::NodeFacts()).links)},
+          {"links", links_json(facts.links)},
           {"rates", rates_json(rates)}};
 }
 

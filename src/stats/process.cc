@@ -19,9 +19,11 @@ std::chrono::nanoseconds processor_time() {
 ProcessFigures process_figures() {
   ProcessFigures figures{.cpu_seconds = std::chrono::duration<double>(processor_time()).count()};
   if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) figures.max_files = files.rlim_cur;
-  std::ifstream("/proc/self/statm") >> figures.virtual_bytes >> figures.resident_bytes;
+  std::uint64_t file_pages = 0;
+  std::ifstream("/proc/self/statm") >> figures.virtual_bytes >> figures.resident_bytes >> file_pages;
   const auto page_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
   figures.virtual_bytes *= page_bytes;
+  figures.private_bytes = (figures.resident_bytes - file_pages) * page_bytes;
   figures.resident_bytes *= page_bytes;
   return figures;
 }

@@ -10,6 +10,7 @@ struct ProcessFigures {
   double cpu_seconds = 0;
   std::uint64_t virtual_bytes = 0;
   std::uint64_t resident_bytes = 0;
+  std::uint64_t private_bytes = 0;  ///< resident, without pages of files, which the kernel can drop
   std::uint64_t max_files = 0;
 };
 

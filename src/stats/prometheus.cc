@@ -17,6 +17,7 @@
 #include "stats/exposition.h"
 #include "stats/findings.h"
 #include "stats/link_series.h"
+#include "stats/memory.h"
 #include "stats/process.h"
 
 namespace walrus::stats {
@@ -367,6 +368,7 @@ std::string prometheus_text(const Collector& collector, const metadata::View& vi
             static_cast<double>(open.oldest_age_ms) / 1e3);
   add_mirror_series(out, collector.node().mirrors);
   add_process_series(out, collector.node());
+  add_memory_series(out, collector.node().memory);
   add_request_series(out, collector.totals());
   add_topic_series(out, collector, viewer);
   add_group_series(out, collector, view, viewer);

@@ -1,4 +1,4 @@
-// The settings of the engine. Every default is a limit of base/limits.h. Tests use small files, to get from one file to
+// The settings of the engine. Every default is a limit of base/. Tests use small files, to get from one file to
 // the next quickly.
 #pragma once
 
@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "base/histogram.h"
 #include "base/limits.h"
+#include "base/memory_pools.h"
 #include "base/sync_policy.h"
 #include "storage/segment.h"
 
@@ -36,8 +37,8 @@ struct EngineOptions {
   std::size_t wal_writes_in_flight = limits::kWalWritesInFlight;
   std::size_t wal_small_write = limits::kWalSmallWrite;  ///< bytes; see limits.h
   std::size_t wal_max_write_bytes = limits::kWalMaxWriteBytes;
-  std::size_t wal_max_queued_bytes = limits::kWalMaxQueuedBytes;
-  std::size_t wal_bypass_bytes = limits::kWalBypassBytes;  ///< after ShardStore::enable_wal_bypass()
+  std::size_t wal_max_queued_bytes = kLargestMemory.wal_queue;  ///< at this bound producers wait
+  std::size_t wal_bypass_bytes = limits::kWalBypassBytes;       ///< after ShardStore::enable_wal_bypass()
   std::size_t saturated_bypass_bytes = limits::kSaturatedBypassBytes;
   std::size_t wal_spare_files = limits::kWalSpareFiles;
   std::chrono::seconds wal_quiet_delay = limits::kWalQuietDelay;
@@ -54,7 +55,7 @@ struct EngineOptions {
   std::size_t segment_direct_bytes = limits::kSegmentDirectBytes;  ///< SIZE_MAX: all writes use the page cache
   std::size_t segment_worth_sync_bytes = limits::kSegmentWorthSyncBytes;
   std::size_t max_unwritten_bytes = limits::kMaxUnwrittenBytes;
-  std::size_t max_unwritten_stalled_bytes = limits::kMaxUnwrittenStalledBytes;
+  std::size_t max_unwritten_stalled_bytes = kLargestMemory.unwritten;  ///< replaces it when the disk is slow
   std::size_t read_cache_bytes = 0;  ///< 0: all reads go through the page cache, as in an embedded store
   std::size_t index_interval_bytes = limits::kIndexIntervalBytes;
   std::size_t min_synced_together = limits::kMinSyncedTogether;

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/limits.h"
 #include "storage/decompress.h"
 #include "storage/record_batch.h"
 
@@ -22,7 +23,7 @@ class DecompressedBatch {
 
   std::string_view view() const { return bytes_; }
   static bool fits(std::size_t bytes, const DecompressionBudget& budget) {
-    return bytes <= kSmall || *budget.used_ + bytes <= budget.max_bytes_;
+    return bytes <= kSmall || *budget.used_ <= budget.max_bytes_ / 4 || *budget.used_ + bytes <= budget.max_bytes_;
   }
 
  private:

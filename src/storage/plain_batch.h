@@ -7,7 +7,7 @@
 #include <memory>
 
 #include "base/bytes.h"
-#include "base/limits.h"
+#include "base/memory_pools.h"
 #include "base/result.h"
 #include "storage/segment.h"
 
@@ -17,7 +17,7 @@ namespace walrus::storage {
 /// destroyed, on any thread, even after the budget is gone. Loop thread only.
 class DecompressionBudget {
  public:
-  explicit DecompressionBudget(std::size_t max_bytes = limits::kMaxDecompressedBytes) : max_bytes_(max_bytes) {}
+  explicit DecompressionBudget(std::size_t max_bytes = kLargestMemory.decompressed) : max_bytes_(max_bytes) {}
   std::size_t used() const { return *used_; }
 
  private:
@@ -28,7 +28,8 @@ class DecompressionBudget {
 
 /// Returns the records of `batch` as a plain batch that covers the same offsets; a batch that is plain already is not
 /// copied. A control batch becomes a batch without records. kOverloaded when the budget is used up, though small
-/// batches are always decompressed. Other errors are those of Decompressor. The CRC of `batch` must have been checked.
+/// batches are always decompressed, and so is any batch while a quarter of the budget or less is used. Other errors are
+/// those of Decompressor. The CRC of `batch` must have been checked.
 Result<SharedBytes> plain(const SharedBytes& batch, DecompressionBudget& budget);
 
 /// Calls plain() for each batch. Returns fewer batches when the budget runs out, but at least one.

@@ -98,8 +98,8 @@ class Segment {
   virtual bool damaged() const { return false; }
 
   /// Appends one whole batch whose base offset is end(). kGap when it is not; kCorrupt when its CRC or shape is wrong;
-  /// kPoisoned after a failed write; kOverloaded when the WAL's queue is full (limits::kWalMaxQueuedBytes); kDiskFull
-  /// while there is no space. Nothing is appended on an error.
+  /// kPoisoned after a failed write; kOverloaded when the WAL's queue is full (EngineOptions::wal_max_queued_bytes);
+  /// kDiskFull while there is no space. Nothing is appended on an error.
   virtual Status append(SharedBytes batch) = 0;
 
   /// Sets the sync policy of later appends; the default is the engine's. Batches of transactions are always synced: a

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "base/memory_pools.h"
 #include "io/file.h"
 #include "io/flow.h"
 #include "io/loop.h"
@@ -23,7 +24,7 @@
 namespace walrus::storage {
 
 /// EngineOptions::max_segment_files for each of `shards` shards. Together they get a quarter of the process's limit of
-/// open files: a segment has up to three open while it is written, and the process needs other files too.
+/// open files: the process needs other files too. Second handles take up to a sixteenth more.
 inline std::size_t share_of_open_files(const io::Disk& disk, std::size_t shards) {
   return disk.max_open_files() / (4 * shards);
 }
@@ -102,6 +103,8 @@ class ShardStore {
   virtual bool awaits_segment_writes() const { return false; }
   /// The load on the WAL's disk explains that a write takes this long.
   virtual bool has_queue_of(io::Duration /*latency*/) const { return false; }
+  /// The amounts `wal_queue`, `unwritten` and `read_cache`.
+  virtual MemoryAmounts memory() const { return {}; }
   /// When a write of the WAL has last completed.
   virtual io::TimePoint written_at() const { return io::TimePoint::min(); }
 

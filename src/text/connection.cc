@@ -59,7 +59,7 @@ Connection::Taken Connection::take(std::string_view& input) {
           input = before.substr(static_cast<std::size_t>(frame - before.data()));
           return Taken::kBlocked;
         }
-        if (step.text.size() > limits::kMaxFrameBytes) session_.large_frame().on_taken();
+        session_.large_frame().on_taken();
         // After a yield, the reply to this request schedules the next turn.
         if (std::exchange(yields_, false) && !input.empty()) return Taken::kBlocked;
         break;
@@ -71,7 +71,7 @@ Connection::Taken Connection::take(std::string_view& input) {
 bool Connection::reserve_for_frame(std::string_view input) {
   if (decoder_.skipping() || input.size() < protocol::kFrameHeaderBytes) return true;
   const std::size_t whole = input.size() + decoder_.missing(input);
-  if (whole <= protocol::kFrameHeaderBytes + limits::kMaxFrameBytes) return true;
+  if (!session_.large_frame().is_needed_for(whole - protocol::kFrameHeaderBytes)) return true;
   const bool reads_in_flight = !session_.responses().empty() && verb_ && !protocol::is_write(*verb_);
   return session_.large_frame().reserve(whole, !session_.output().empty() || reads_in_flight);
 }
@@ -158,7 +158,7 @@ bool Connection::take_request(std::string_view text) {
   if (!moves_nothing) session_.owe_outcome();
   const std::uint64_t slot = writes ? session_.responses().open_write(text.size(), text.size())
                                     : session_.responses().open(charge_of(*request), moves_nothing);
-  if (text.size() > limits::kMaxFrameBytes) session_.large_frame().on_request(slot);  // before it can complete
+  session_.large_frame().on_request(slot, writes);  // before it can complete
   if (!writes && may_wait(*request)) {
     waiting_reads_[slot] = {request->verb, std::string(request->topic), std::string(request->name)};
     if (request->verb != Verb::kFetch) session_.responses().leave_untimed(slot);  // it waits without being parked
@@ -251,7 +251,7 @@ bool Connection::may_fetch(protocol::Request& request) {
 void Connection::greet(const protocol::Hello& hello) {
   const net::SessionOptions& options = group_.options();
   if (hello.max_frame_bytes != 0) {
-    const std::size_t max_bytes = std::max(limits::kMaxNegotiatedFrameBytes, options.max_frame_bytes);
+    const std::size_t max_bytes = std::max(options.max_request_bytes, options.max_frame_bytes);
     decoder_.set_max_frame_bytes(std::clamp<std::size_t>(hello.max_frame_bytes, options.max_frame_bytes, max_bytes));
   }
   nulls_ = hello.nulls.value_or(nulls_);

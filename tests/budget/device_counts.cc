@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/memory_pools.h"
 #include "io/disk_scheduler.h"
 #include "storage/copy_backlog.h"
 #include "storage/record_batch.h"
@@ -44,7 +45,7 @@ class Node {
     storage::BatchBuilder builder;
     for (std::size_t i = 0; i < records; ++i) builder.add(std::string(1'024, 'x'), 1);
     batch_ = builder.finish(Offset(0));
-    const storage::EngineOptions engine{.read_cache_bytes = limits::kReadCacheBytes,
+    const storage::EngineOptions engine{.read_cache_bytes = kLargestMemory.read_cache,
                                         .scheduler = std::make_shared<io::DiskScheduler>()};
     for (std::uint32_t shard = 0; shard < shards; ++shard) {
       stores_.push_back(storage::open_shard_store(volume_, loop_, {"/node", shard, engine}).value());

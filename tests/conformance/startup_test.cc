@@ -257,8 +257,8 @@ TEST_F(Startup, AProducerAsksANodeWithASmallFrameLimitForRoomForItsBatches) {
   node.stop();
 }
 
-TEST_F(Startup, ClientsLeaveAThirdOfTheFilesThatMayBeOpenToTheNode) {
-  constexpr std::size_t kFiles = 400;
+TEST_F(Startup, ClientsLeaveTheNodeItsReserveOfTheFilesThatMayBeOpen) {
+  constexpr std::size_t kFiles = 1'024;
   const Node node = make_node();
   std::vector<std::string> command = {"/bin/sh", "-c", "ulimit -n " + std::to_string(kFiles) + R"(; exec "$0" "$@")"};
   std::ranges::copy(node.command(), std::back_inserter(command));
@@ -272,8 +272,10 @@ TEST_F(Startup, ClientsLeaveAThirdOfTheFilesThatMayBeOpenToTheNode) {
     reply = clients.back().request("METRICS");
   }
   EXPECT_THAT(reply, HasSubstr("too many connections"));
-  EXPECT_LE(clients.size(), 2 * kFiles / 3 + 2);
-  EXPECT_GE(clients.size(), 2 * kFiles / 3 - 1) << "the one that asked whether it listens may have counted";
+  const std::size_t shards = nlohmann::json::parse(clients.front().request("METRICS").substr(3)).at("shards");
+  const std::size_t limit = 480 - 96 * shards;
+  EXPECT_LE(clients.size(), limit + 2);
+  EXPECT_GE(clients.size(), limit - 1) << "the one that asked whether it listens may have counted";
 }
 
 TEST_F(Startup, AFlagBeatsTheEnvironment) {

@@ -42,10 +42,10 @@ class Settings(NodeCase):
 
     def test_the_page_has_their_defaults(self):
         documented = {flag: cells[0].replace("`", "") for flag, cells in rows("configuration.md", "flag").items() if len(cells) == 2}
-        lines = (re.fullmatch(r"(\S+) +(.*?) +default", line) for line in walrusd("--check-config").splitlines())
-        defaults = {f"--{line[1]}": "off" if line[2] == "false" else line[2] for line in lines}
+        lines = (re.fullmatch(r"(\S+) +(.*?) +default", line) for line in walrusd("--check-config", "--memory-bytes", "64GiB").splitlines())
+        defaults = {f"--{line[1]}": "off" if line[2] == "false" else line[2] for line in lines if line}
         defaults["--port"] = defaults["--client-port"]
-        defaults["--shards"] = documented["--shards"]  # depends on the machine
+        defaults |= {flag: documented[flag] for flag in ("--shards", "--memory-bytes")}  # these depend on the machine
         self.maxDiff = None
         self.assertEqual(documented, defaults)
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "base/memory_pools.h"
 #include "net/client/response_budget.h"
 #include "tests/harness/single_node.h"
 #include "tests/harness/stalled_disk.h"
@@ -152,7 +153,7 @@ TEST_F(Memory, RepliesThatNobodyTakesHaveABoundForAllReadersTogether) {
     ASSERT_EQ(writer.request("PUT slow small"), "OK");
     highest = std::max(highest, resident());
   }
-  constexpr std::size_t kBound = net::kResponseBudgetBytes + net::kMaxInProgressBytes;
+  constexpr std::size_t kBound = net::kMaxResponseBudgetBytes + net::kMaxInProgressBytes;
   EXPECT_LE(highest, before + resident_for(shards() * kBound)) << (highest - before) / kMiB << " MiB";
   for (Connection& client : silent) {
     ASSERT_THAT(client.receive(), ::testing::StartsWith("OK 0 ")) << "asked for nothing";
@@ -193,7 +194,7 @@ TEST_F(StalledDisk, WritersAreHeldBackAtTheirBoundAndAllAreAnsweredLater) {
     sent += writers[i].send_what_fits(all, 50ms);
     highest = std::max(highest, resident());
   }
-  const std::size_t bound = limits::kMaxClientBytes + limits::kWalMaxQueuedBytes + limits::kMaxUnwrittenStalledBytes;
+  const std::size_t bound = kLargestMemory.writes + kLargestMemory.wal_queue + kLargestMemory.unwritten;
   EXPECT_LE(highest, before + resident_for(shards() * bound)) << (highest - before) / kMiB << " MiB";
   EXPECT_GE(sent, 20 * kMiB) << "too little was sent for this to say anything";
   go_on();

@@ -155,7 +155,7 @@ class Bounds(SeriesCase):
         self.assertEqual(scrape.sum("stats_omitted", kind="queue"), 320)
         self.assertEqual(scrape.sum("stats_omitted", kind="topic"), 21)
         self.assertEqual(len(scrape.values("group_lag_seconds")), 1000)
-        self.assertLess(len(scrape.samples), 6000)
+        self.assertLess(len(scrape.samples), 6100)
 
 
 class Format(SeriesCase):

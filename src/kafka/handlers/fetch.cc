@@ -152,6 +152,7 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
   std::uint64_t read(PartitionReader::Bounds bounds) {
     bounds.isolation = isolation_;
     bounds.skips_cold = true;
+    bounds.counted_in = context_.fetch_reads.get();
     return context_.reader.read(reads_, bounds, connection_,
                                 [self = shared_from_this()](const Parts& parts) { self->on_read(parts); });
   }

@@ -72,6 +72,8 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     refused_ = true;
   }
 
+  std::size_t batches() const { return parts_.size(); }
+
   /// The views passed to add() need not outlive this call.
   void start() {
     const std::uint64_t inline_budget =
@@ -345,6 +347,7 @@ void handle_produce(const Context& context, const Caller& caller, const ProduceR
     pending->add(slot, partition.info, rules_of(*topic.topic, now_ms), records);
   };
   each_partition(caller, metadata::Operation::kWrite, *view, by_id, request, pending->response, add);
+  caller.batches = pending->batches();
   pending->start();
 }
 

@@ -6,8 +6,10 @@
 #include <optional>
 
 #include "base/limits.h"
+#include "base/memory_pools.h"
 #include "metadata/state/access/access.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/feature_level.h"
 #include "metadata/state/nodes/full_disks.h"
 #include "metadata/state/transactions/transactions.h"
 
@@ -15,6 +17,8 @@ namespace walrus::metadata {
 namespace {
 
 constexpr std::uint64_t kPartitionCost = 640;
+/// The memory of a partition's leader or replica. No snapshot copies it, so it costs only a part of that.
+constexpr std::uint64_t kRunningPartitionBytes = 9'000;
 constexpr std::uint64_t kTopicCost = 384;
 constexpr std::uint64_t kDeletedPartitionCost = 320;
 constexpr std::uint64_t kCursorCost = 128;
@@ -32,6 +36,10 @@ std::uint64_t cost_of_configs(const auto& configs) {
   std::uint64_t bytes = 0;
   for (const auto& [name, value] : configs) bytes += kMapEntryCost + name.size() + value.size();
   return bytes;
+}
+
+std::uint64_t running_partition_cost(const View& view) {
+  return view.level() >= kMemoryLevel ? kRunningPartitionBytes / kMemoryPerMetadataByte : 0;
 }
 
 }  // namespace
@@ -69,11 +77,14 @@ TableUse cost_of_transactional_id(std::string_view name) { return {1, kTransacti
 
 std::uint64_t cost_of_group_in_topic(std::string_view name) { return kMapEntryCost + name.size(); }
 
-std::uint64_t cost_of_new_partition(std::string_view topic) { return kPartitionCost + 2 * topic.size() + kSegmentCost; }
+std::uint64_t cost_of_new_partition(const View& view, std::string_view topic) {
+  return kPartitionCost + running_partition_cost(view) + 2 * topic.size() + kSegmentCost;
+}
 
 Usage usage_of(const View& view) {
   Usage usage = view.counted_usage();
   usage.replace(Table::kPartitions, {}, {0, kDeletedPartitionCost * view.deleted_partitions().size()});
+  usage.replace(Table::kPartitions, {}, {0, running_partition_cost(view) * view.partition_count()});
   usage.replace(Table::kTransactionalIds, {}, {0, kTransactionEntryCost * view.transactions().entries});
   if (const AccessPtr& access = view.access()) {
     usage.replace(Table::kUsersAndAcls, {},
@@ -81,6 +92,10 @@ Usage usage_of(const View& view) {
                    kUserCost * access->users.size() + kAclCost * access->acls.size()});
   }
   return usage;
+}
+
+std::uint64_t memory_of(const View& view) {
+  return usage_of(view).bytes() + (kRunningPartitionBytes - running_partition_cost(view)) * view.partition_count();
 }
 
 std::uint64_t budget_of(const View& view) {

@@ -35,9 +35,11 @@ TableUse cost_of_transactional_id(std::string_view name);
 /// The cost of recording that a group has offsets or a subscription in a topic.
 std::uint64_t cost_of_group_in_topic(std::string_view name);
 /// The cost includes the partition's first segment.
-std::uint64_t cost_of_new_partition(std::string_view topic);
+std::uint64_t cost_of_new_partition(const View& view, std::string_view topic);
 
 Usage usage_of(const View& view);
+/// About the memory that the state and the running partitions take, without copies for snapshots.
+std::uint64_t memory_of(const View& view);
 /// The lowest --metadata-bytes of the nodes that are up.
 std::uint64_t budget_of(const View& view);
 /// kMetadataFull when the state would exceed its budget with `more_bytes`. Nothing is refused below kBudgetLevel.

@@ -23,7 +23,7 @@ class Message;
 namespace walrus::metadata {
 
 /// The highest level that this program supports.
-inline constexpr std::uint32_t kKnownLevel = 12;
+inline constexpr std::uint32_t kKnownLevel = 13;
 /// From this level on no node can go back to a program that does not know the WAL's reference entries.
 inline constexpr std::uint32_t kWalBypassLevel = 6;
 /// From this level on all nodes keep producer snapshots, and uploads have one (docs/internals/adr/0072).
@@ -31,6 +31,8 @@ inline constexpr std::uint32_t kProducerSnapshotLevel = 11;
 /// From this level on replicas are placed by the size of each disk, a draining node keeps those that have nowhere to
 /// go, and a new disk does not replace one with the last replica of a segment (docs/internals/adr/0075).
 inline constexpr std::uint32_t kDiskUseLevel = 12;
+/// From this level on the budget counts the memory of leaders and replicas, too (docs/internals/adr/0081).
+inline constexpr std::uint32_t kMemoryLevel = 13;
 
 /// The error text for a node whose program knows only lower levels than the cluster's.
 std::string newer_program_needed(std::uint32_t active, std::uint32_t known);

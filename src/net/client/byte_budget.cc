@@ -20,9 +20,8 @@ void ByteBudget::release(std::size_t bytes) {
 
 void ByteBudget::grant() {
   if (std::exchange(granting_, true)) return;
-  while (has_waiters() && fits(waiters_.front().bytes)) {
-    const Waiter next = std::move(waiters_.front());
-    waiters_.pop_front();
+  while (has_waiters() && fits(next_bytes())) {
+    const Waiter next = std::move(waiters_.extract(waiters_.begin()).mapped());
     reserved_ += next.bytes;
     if (!next.granted()) reserved_ -= next.bytes;
   }

@@ -1,10 +1,11 @@
-// A semaphore of bytes that the connections of one shard share, first come first served. With only a limit
+// A semaphore of bytes that the connections of one shard share. With only a limit
 // per connection, each of thousands could use many MiB. One thread.
 #pragma once
 
 #include <cstddef>
-#include <deque>
+#include <cstdint>
 #include <functional>
+#include <map>
 #include <utility>
 
 namespace walrus::net {
@@ -19,8 +20,10 @@ class ByteBudget {
 
   /// False when the bytes do not fit, or other reservations are waiting.
   bool try_reserve(std::size_t bytes);
-  /// `granted` runs during a later release().
-  void wait(std::size_t bytes, Granted granted) { waiters_.push_back({bytes, std::move(granted)}); }
+  /// `granted` runs during a later release(). Waiters are served by their rank, and then in the order of the calls.
+  void wait(std::size_t bytes, Granted granted, std::int64_t rank = 0) {
+    waiters_.emplace(rank, Waiter{bytes, std::move(granted)});
+  }
   void release(std::size_t bytes);
 
   std::size_t reserved() const { return reserved_; }
@@ -34,12 +37,13 @@ class ByteBudget {
 
   /// One reservation may exceed the limit if it is the only one, or it would wait for ever.
   virtual bool fits(std::size_t bytes) const { return reserved_ == 0 || reserved_ + bytes <= limit_; }
+  std::size_t next_bytes() const { return waiters_.begin()->second.bytes; }  ///< REQUIRES: has_waiters()
   /// Serves the waiters that fit now.
   void grant();
 
   const std::size_t limit_;
   std::size_t reserved_ = 0;
-  std::deque<Waiter> waiters_;
+  std::multimap<std::int64_t, Waiter> waiters_;
 
  private:
   bool granting_ = false;

@@ -37,6 +37,7 @@ ClientSession::ClientSession(SessionGroup& group, boost::asio::ip::tcp::socket s
 
 void ClientSession::start() {
   socket_.start();
+  if (group_.socket_share()) memory_.limit_socket_buffers();
   await_readable();
 }
 
@@ -55,13 +56,6 @@ void ClientSession::end() {
 }
 
 // Reading.
-
-bool ClientSession::within_limits(bool reads) const {
-  const std::size_t buffered = buffered_bytes();
-  if (responses_.size() >= limits::kMaxPipelinedRequests || buffered >= limits::kMaxPipelinedBytes) return false;
-  return buffered < limits::kFairClientBytes ||
-         !(group_.exhausted() || (reads && group_.response_budget().exhausted()));
-}
 
 bool ClientSession::wants_input() const {
   return phase_ == Phase::kLingering || (open() && !blocked_ && !opening_.awaits_turn() && !throttle_.pausing());
@@ -95,7 +89,7 @@ void ClientSession::receive_for_one_turn() {
 
 bool ClientSession::receive() {
   std::vector<char>& buffer = group_.read_buffer();
-  const std::size_t max_size = throttle_.read_size(buffer.size());
+  const std::size_t max_size = memory_.read_size();
   Socket::Error error;
   const std::size_t size = socket_.read(std::span(buffer).first(max_size), error);
   if (Socket::would_block(error)) {
@@ -243,14 +237,7 @@ void ClientSession::end_turn() {
     }
   }
   if (wants_input()) await_readable();
-  report_memory();
-}
-
-void ClientSession::report_memory() {
-  const std::size_t buffered = buffered_bytes();
-  group_.change_buffered(std::exchange(reported_buffered_, buffered), buffered);
-  const std::size_t unsent = output_.buffered_bytes() + responses_.kept_bytes();
-  group_.response_budget().change_unsent(std::exchange(reported_unsent_, unsent), unsent);
+  memory_.end_turn(responses_, output_);
 }
 
 // Ending.
@@ -283,12 +270,11 @@ void ClientSession::close() {
   output_.clear();
   responses_ = {};
   protocol_->on_closed();
-  if (admission_) admission_->leave();
   throttle_.cancel();
   large_frame_.release();
-  group_.response_budget().change_unsent(std::exchange(reported_unsent_, 0), 0);
+  memory_.release();
+  if (admission_) admission_->leave();
   response_reservation_.release();
-  group_.change_buffered(std::exchange(reported_buffered_, 0), 0);
   group_.remove(*this);
 }
 
@@ -312,11 +298,10 @@ void ClientSession::sweep() {
     const int unacknowledged = socket_.unacknowledged();
     if (std::exchange(unacknowledged_, unacknowledged) != unacknowledged) restart_reply_clock();
   }
+  memory_.on_sweep(!used_ && !blocked_);
   if (overdue() || abandoned()) return close();
   if (!std::exchange(used_, false) && responses_.empty()) {
-    responses_.release();
-    output_.release();
-    if (input_.empty()) input_.release();
+    memory_.release_empty_buffers();
     protocol_->on_idle(group_.options().sweep_interval);
   }
 }
@@ -327,11 +312,11 @@ bool ClientSession::overdue() const {
   };
   const SessionOptions& options = group_.options();
   if (phase_ == Phase::kLingering && older(last_write_, options.linger_timeout)) return true;
-  if (opening_.is_overdue()) return true;
+  if (opening_.is_overdue() || memory_.reads_too_slowly()) return true;
   const bool has_to_read = socket_.awaiting_writable() || response_reservation_.awaits_client();
   if (has_to_read && older(last_write_, reply_timeout())) return true;
   const bool half_frame = open() && !blocked_ && !throttle_.pausing() && mid_frame();
-  return half_frame && (large_frame_.overdue() || older(last_read_, options.partial_frame_timeout));
+  return half_frame && (large_frame_.overdue(last_read_) || older(last_read_, options.partial_frame_timeout));
 }
 
 bool ClientSession::abandoned() const {
@@ -351,7 +336,7 @@ Counters& ClientSession::counters() const { return group_.counters(); }
 
 bool ClientSession::has_unread_responses() const {
   return written_bytes() > limits::kFairClientBytes &&
-         std::cmp_greater(socket_.unacknowledged(), limits::kFairClientBytes);
+         (socket_.awaiting_writable() || std::cmp_greater(socket_.unacknowledged(), limits::kFairClientBytes));
 }
 
 ConnectionInfo ClientSession::describe() const {

@@ -40,6 +40,7 @@
 #include "net/client/read_throttle.h"
 #include "net/client/response_queue.h"
 #include "net/client/response_reservation.h"
+#include "net/client/session_memory.h"
 #include "net/client/session_opening.h"
 #include "net/client/write_admission.h"
 #include "net/socket.h"
@@ -86,8 +87,7 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   // For the protocol and the reservations.
   ResponseQueue& responses() { return responses_; }
   RecentTopics& recent_topics() { return recent_topics_; }
-  /// Reports the session's current memory use to the group. Each turn ends with this call.
-  void report_memory();
+  SessionMemory& memory() { return memory_; }
   OutputQueue& output() { return output_; }
   /// Limits the bytes written by each system call; see Socket::write().
   void set_max_write_bytes(std::size_t bytes) { max_write_bytes_ = bytes; }
@@ -97,7 +97,9 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   /// Bytes in memory for this client, plus those that its pending requests may need.
   std::size_t buffered_bytes() const { return responses_.buffered_bytes() + input_.view().size() + output_.size(); }
   /// Whether the connection may have one more request in flight. `reads`: its pending requests have large responses.
-  bool may_accept_request(bool reads) const { return (responses_.empty() && output_.empty()) || within_limits(reads); }
+  bool may_accept_request(bool reads) const {
+    return (responses_.empty() && output_.empty()) || memory_.is_within_limits(reads);
+  }
   /// Whether a write of this size may begin, with ResponseQueue::open_write(). If not, the protocol is blocked.
   bool admit_write(std::size_t bytes) { return !admission_ || admission_->admit(bytes); }
   /// Presents the input to a protocol that was blocked.
@@ -141,7 +143,6 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
     kClosed,
   };
 
-  bool within_limits(bool reads) const;
   bool wants_input() const;
   void await_readable();
   void on_readable();
@@ -186,6 +187,7 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   LargeFrameReservation large_frame_;
   ResponseReservation response_reservation_;
   std::optional<WriteAdmission> admission_;
+  SessionMemory memory_{group_, *this, socket_, input_, admission_};
   ReadThrottle throttle_;
   RecentTopics recent_topics_;
   std::uint64_t received_bytes_ = 0;
@@ -196,13 +198,11 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   bool scheduled_ = false;  // in the group's list for the next turn
   bool used_ = false;       // the session was active since the last sweep
   bool owes_outcomes_ = false;
-  const std::uint64_t accepted_;       // sweep in which the connection came
-  std::uint64_t last_read_;            // sweep of the last byte read
-  std::uint64_t last_write_;           // sweep in which the client last read from a full socket, or lingering began
-  int unacknowledged_ = 0;             // bytes in the socket, at the last sweep or stop check
-  int checks_without_progress_ = 0;    // stop checks since the client last read something
-  std::size_t reported_buffered_ = 0;  // last reported to the group
-  std::size_t reported_unsent_ = 0;    // last reported to the group's ResponseBudget
+  const std::uint64_t accepted_;     // sweep in which the connection came
+  std::uint64_t last_read_;          // sweep of the last byte read
+  std::uint64_t last_write_;         // sweep in which the client last read from a full socket, or lingering began
+  int unacknowledged_ = 0;           // bytes in the socket, at the last sweep or stop check
+  int checks_without_progress_ = 0;  // stop checks since the client last read something
 };
 
 }  // namespace walrus::net

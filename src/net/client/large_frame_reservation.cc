@@ -1,5 +1,6 @@
 #include "net/client/large_frame_reservation.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -7,11 +8,24 @@
 #include "net/client/session_group.h"
 
 namespace walrus::net {
+namespace {
+
+/// What a session can save up while it is idle, to go before those that are not.
+constexpr std::int64_t kSavedFrameBytes = 64 * limits::kKiB;
+/// While others wait, a frame of which no byte arrives for this long loses its reservation, and its connection.
+constexpr auto kSilentFrameTimeout = std::chrono::seconds(5);
+
+}  // namespace
+
+bool LargeFrameReservation::is_needed_for(std::size_t bytes) const {
+  return bytes > (session_.memory().is_tight() ? limits::kTightClientBytes : limits::kMaxFrameBytes) || waiting_;
+}
 
 bool LargeFrameReservation::reserve(std::size_t whole, bool awaits_replies) {
   if (waiting_) return false;
   release_if_done();
-  if (whole <= bytes_) {
+  const bool is_delayed = session_.memory().is_delayed();
+  if (whole <= bytes_ && (!taken_ || !(is_delayed || budget_->has_waiters()))) {
     // The next frame reuses the reservation, and must also arrive fast enough.
     if (std::exchange(taken_, false)) since_ = group_.sweep_number();
     return true;
@@ -21,14 +35,19 @@ bool LargeFrameReservation::reserve(std::size_t whole, bool awaits_replies) {
   if (bytes_ > 0) return false;
   // A frame this large is a write, which begins only after the reads before it. It would block the budget till then.
   if (awaits_replies) return false;
-  if (group_.large_frames().try_reserve(whole)) {
+  budget_ = is_delayed ? &group_.delayed_frames() : &group_.large_frames();
+  ends_at_admission_ = group_.options().admission != nullptr && !is_delayed;
+  if (budget_->try_reserve(whole)) {
     enter(whole);
     return true;
   }
-  group_.large_frames().wait(whole, [weak = session_.weak_from_this(), this, whole] {
+  const std::int64_t start = std::max(rank_, group_.frame_rank() - kSavedFrameBytes);
+  rank_ = start + static_cast<std::int64_t>(whole);
+  auto granted = [weak = session_.weak_from_this(), this, whole] {
     const auto keep_alive = weak.lock();
     return keep_alive && on_granted(whole);
-  });
+  };
+  budget_->wait(whole, std::move(granted), start + std::min(static_cast<std::int64_t>(whole), kSavedFrameBytes));
   waiting_ = true;
   return false;
 }
@@ -36,6 +55,8 @@ bool LargeFrameReservation::reserve(std::size_t whole, bool awaits_replies) {
 bool LargeFrameReservation::on_granted(std::size_t bytes) {
   waiting_ = false;
   if (session_.closed()) return false;
+  if (budget_ == &group_.large_frames())
+    group_.frame_rank() = std::max(group_.frame_rank(), rank_ - static_cast<std::int64_t>(bytes));
   enter(bytes);
   session_.schedule_turn();  // the turn resumes reading
   return true;
@@ -58,11 +79,12 @@ void LargeFrameReservation::release_if_done() {
 }
 
 void LargeFrameReservation::release() {
-  if (bytes_ > 0) group_.large_frames().release(std::exchange(bytes_, 0));
+  if (bytes_ > 0) budget_->release(std::exchange(bytes_, 0));
 }
 
-bool LargeFrameReservation::overdue() const {
-  if (bytes_ == 0 || taken_ || !group_.large_frames().has_waiters()) return false;
+bool LargeFrameReservation::overdue(std::uint64_t last_read) const {
+  if (bytes_ == 0 || taken_ || !budget_->has_waiters()) return false;
+  if (group_.sweep_number() - last_read > group_.sweeps_in(kSilentFrameTimeout)) return true;
   const auto limit = group_.options().partial_frame_timeout +
                      std::chrono::milliseconds(1000 * session_.buffered_input().size() / limits::kSlowestLargeFrame);
   return group_.sweep_number() - since_ > group_.sweeps_in(limit);

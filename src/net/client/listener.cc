@@ -1,26 +1,23 @@
 #include "net/client/listener.h"
 
 #include <boost/asio/post.hpp>
+#include <fmt/core.h>
 
 #include <optional>
 #include <utility>
 
 #include "base/assert.h"
+#include "base/refusal_log.h"
 
 namespace walrus::net {
-namespace {
-
-/// Max connections over the limit that are kept open to send them an error; any more are closed at once.
-constexpr std::size_t kMaxRefused = 256;
-
-}  // namespace
 
 Listener::Listener(std::unique_ptr<TcpAcceptor> acceptor, std::vector<Shard> shards,
-                   std::shared_ptr<ConnectionCount> count, std::size_t max_connections)
+                   std::shared_ptr<ConnectionCount> count, std::size_t max_connections, std::size_t max_refused)
     : acceptor_(std::move(acceptor)),
       shards_(std::move(shards)),
       count_(std::move(count)),
-      max_connections_(max_connections) {
+      max_connections_(max_connections),
+      max_refused_(max_refused) {
   WALRUS_ASSERT(!shards_.empty());
 }
 
@@ -30,7 +27,10 @@ void Listener::start() {
 
 void Listener::deal(AcceptedSocket accepted) {
   const std::size_t open = count_->open.load(std::memory_order_relaxed);
-  if (open >= max_connections_ + kMaxRefused) return;
+  if (open >= max_connections_) {
+    log_refusal(fmt::format("new connections to port {} are refused: the limit is {}", port(), max_connections_));
+  }
+  if (open >= max_connections_ + max_refused_) return;
   std::optional<Error> refusal;
   if (open >= max_connections_) refusal = Error{ErrorCode::kOverloaded, "too many connections"};
   count_->open.fetch_add(1, std::memory_order_relaxed);

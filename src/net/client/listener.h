@@ -22,8 +22,9 @@ class Listener {
     const TlsPort* tls = nullptr;  ///< null: connections have no TLS
   };
 
+  /// Up to `max_refused` connections over the limit are kept open to send them an error; any more are closed at once.
   Listener(std::unique_ptr<TcpAcceptor> acceptor, std::vector<Shard> shards, std::shared_ptr<ConnectionCount> count,
-           std::size_t max_connections = limits::kMaxConnections);
+           std::size_t max_connections = limits::kMaxConnections, std::size_t max_refused = 256);
 
   /// Connections wait for start() from now on, and are no longer refused. A port that is taken is left to start().
   void listen() { (void)acceptor_->listen(); }
@@ -39,6 +40,7 @@ class Listener {
   std::vector<Shard> shards_;
   std::shared_ptr<ConnectionCount> count_;
   std::size_t max_connections_;
+  const std::size_t max_refused_;
   std::size_t next_ = 0;
 };
 

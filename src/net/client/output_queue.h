@@ -40,6 +40,8 @@ class OutputQueue {
   void clear();
 
   std::size_t allocated_bytes() const;
+  /// Allocated for text that is not there.
+  std::size_t spare_bytes() const { return text_.capacity() - text_.size() + text_dropped_; }
   /// Frees the memory of an empty queue.
   void release();
 

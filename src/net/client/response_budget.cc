@@ -9,15 +9,16 @@ namespace walrus::net {
 
 bool ResponseBudget::fits_in(std::size_t bytes, std::size_t limit) const {
   if (in_progress() > 0 && in_progress() + bytes > allowed_) return false;
+  if (reads_ != nullptr && reads_->is_full()) return false;
   const std::size_t total = reserved_ + unsent_;
-  return total == 0 || (total - stalled_ + bytes <= limit && total + bytes <= kMaxBudgetMultiple * limit_);
+  return total == 0 || (total - stalled_ + bytes <= limit && total + bytes <= max_total_);
 }
 
 bool ResponseBudget::try_reserve(std::size_t bytes, bool known_reader) {
   if (ByteBudget::try_reserve(bytes)) return true;
   ++conflicts_;
   // Known readers use the reserve only while the budget is exhausted. Otherwise the waiters come first.
-  if (!known_reader || !exhausted() || !fits_in(bytes, limit_ + kReaderReserveBytes)) return false;
+  if (!known_reader || !exhausted() || !fits_in(bytes, limit_ + reader_reserve())) return false;
   reserved_ += bytes;
   return true;
 }
@@ -42,7 +43,7 @@ void ResponseBudget::check_progress() {
   if (std::exchange(progressed_, false)) {
     allowed_ = max_in_progress_;
   } else {
-    allowed_ = std::min(2 * allowed_, kMaxBudgetMultiple * limit_);
+    allowed_ = std::min(2 * allowed_, max_total_);
     stalled_ = reserved_;
     ++round_;
   }

@@ -28,6 +28,7 @@ void append_response(OutputQueue& output, const Response& response) {
 }  // namespace
 
 std::uint64_t ResponseQueue::open(std::size_t charge, bool refusable) {
+  if (empty()) has_writes_ = false;
   if (size() == ring_.size()) grow();
   Slot& slot = at(tail_);
   slot.completed = false;

@@ -42,7 +42,14 @@ class ResponseQueue {
   std::uint64_t open_write(std::size_t charge, std::size_t bytes) {
     const std::uint64_t slot = open(charge);
     at(slot).write_bytes = static_cast<std::uint32_t>(bytes);
+    has_writes_ = bytes > 0;
     return slot;
+  }
+  /// The request needs more than it was opened with. Does nothing once it is completed.
+  void add_charge(std::uint64_t slot, std::size_t bytes) {
+    if (slot < head_ || at(slot).completed) return;
+    at(slot).charge += bytes;
+    charged_bytes_ += bytes;
   }
   struct Written {
     std::uint64_t bytes = 0;
@@ -69,6 +76,8 @@ class ResponseQueue {
   std::size_t in_flight() const { return in_flight_; }
   /// The charges of pending requests, plus kept_bytes().
   std::size_t buffered_bytes() const { return charged_bytes_ + kept_bytes_; }
+  /// The memory of the pending requests, if they are writes. Protocols do not mix those with other requests.
+  std::size_t write_memory() const { return has_writes_ ? charged_bytes_ + in_flight_ * kWriteOverheadBytes : 0; }
   /// Bytes of the responses that wait for earlier ones.
   std::size_t kept_bytes() const { return kept_bytes_; }
 
@@ -78,6 +87,9 @@ class ResponseQueue {
   void release();
 
  private:
+  /// What a write takes on its way to the leader, besides its bytes.
+  static constexpr std::size_t kWriteOverheadBytes = 128;
+
   struct Slot {
     bool completed = false;
     bool parked = false;
@@ -98,6 +110,7 @@ class ResponseQueue {
   std::size_t in_flight_ = 0;
   std::size_t charged_bytes_ = 0;
   std::size_t kept_bytes_ = 0;
+  bool has_writes_ = false;
   Written written_;
   RequestTimer timer_;
 };

@@ -10,19 +10,19 @@ namespace walrus::net {
 
 std::uint32_t ResponseReservation::allowed_bytes() const {
   const ResponseBudget& budget = group_.response_budget();
-  const std::size_t grown = std::min(2 * last_reply_bytes_.value_or(0), kMaxGrownResponseBytes);
+  const std::size_t grown = std::min(2 * last_reply_bytes_.value_or(0), budget.reader_reserve());
   const bool grows = grown > limits::kMaxReadBytes && bytes_ == 0 && budget.idle() &&
                      budget.conflicts() == conflicts_ && !session_.has_unread_responses();
-  return grows ? static_cast<std::uint32_t>(grown) : limits::kMaxReadBytes;
+  const std::size_t usual = std::clamp<std::size_t>(budget.reader_reserve(), limits::kReadBytes, limits::kMaxReadBytes);
+  return static_cast<std::uint32_t>(grows ? grown : usual);
 }
 
 bool ResponseReservation::reserve(std::uint32_t& max_bytes) {
   if (awaits_budget_ || awaits_client_) return false;
   ResponseBudget& budget = group_.response_budget();
   const bool known_reader = session_.written_bytes() >= kKnownReaderBytes;
-  if (!budget.below_low_watermark() && !known_reader) {
-    max_bytes = std::min<std::uint32_t>(max_bytes, limits::kFairClientBytes);
-  }
+  const bool is_cut = !budget.below_low_watermark() && !known_reader && max_bytes > limits::kFairClientBytes;
+  if (is_cut) max_bytes = limits::kFairClientBytes;
   used_ = true;
   if (bytes_ > 0) return true;  // granted meanwhile
   if (!budget.idle() && session_.has_unread_responses()) {
@@ -31,7 +31,7 @@ bool ResponseReservation::reserve(std::uint32_t& max_bytes) {
     group_.wait_until_read(session_.weak_from_this());
     return false;
   }
-  const std::size_t bytes = expected_reply(max_bytes);
+  const std::size_t bytes = expected_reply(max_bytes, is_cut);
   if (budget.try_reserve(bytes, known_reader)) {
     enter(bytes);
     return true;
@@ -64,12 +64,12 @@ void ResponseReservation::on_client_caught_up() {
   session_.schedule_turn();  // which submits the FETCH
 }
 
-std::size_t ResponseReservation::expected_reply(std::size_t max_bytes) const {
-  if (!last_reply_bytes_) return max_bytes;
+std::size_t ResponseReservation::expected_reply(std::size_t max_bytes, bool is_cut) const {
+  if (!last_reply_bytes_) return is_cut ? std::max<std::size_t>(max_bytes, limits::kMaxBatchBytes) : max_bytes;
   // A client that has caught up gets small responses, and should not wait for budget like one that lags. One record is
   // always returned, however large.
   const std::size_t largest = std::max(max_bytes, *last_reply_bytes_);
-  return std::max(limits::kFairClientBytes, std::min(largest, 2 * *last_reply_bytes_));
+  return std::max(group_.response_budget().min_reservation(), std::min(largest, 2 * *last_reply_bytes_));
 }
 
 void ResponseReservation::release_if_done() {

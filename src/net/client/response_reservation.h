@@ -37,7 +37,8 @@ class ResponseReservation {
 
  private:
   /// Bytes of the reply to a FETCH that asks for `max_bytes`.
-  std::size_t expected_reply(std::size_t max_bytes) const;
+  /// `is_cut`: the client has asked for more, and its first batch is sent whole.
+  std::size_t expected_reply(std::size_t max_bytes, bool is_cut) const;
   void enter(std::size_t bytes);
   bool on_granted(std::size_t bytes);
 

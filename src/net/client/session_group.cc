@@ -37,13 +37,34 @@ std::unique_ptr<io::SlowLane> make_handshake_lane(const SessionOptions& options)
 
 }  // namespace
 
+void SessionOptions::limit_to(const MemoryAmounts& memory) {
+  max_request_bytes = walrus::max_request_bytes(memory);
+  max_client_bytes = std::min(memory.writes + memory.responses, kLargestMemory.writes);
+  max_large_frames_bytes = memory.large_frames;
+  max_buffer_bytes = memory.connection_buffers;
+  max_reply_bytes = std::min(memory.responses * 2 / 3, kMaxResponseBudgetBytes);
+  max_stalled_reply_bytes = memory.responses;
+  max_socket_bytes = memory.socket_buffers;
+}
+
+MemoryAmounts SessionGroup::memory() const {
+  return {.large_frames = used_.large_frame,
+          .connection_buffers = used_.buffers,
+          .responses = used_.unsent + response_budget_.reserved(),
+          .socket_buffers = used_.socket,
+          .connections = used_.state};
+}
+
 SessionGroup::SessionGroup(asio::io_context& context, SessionOptions options, std::shared_ptr<ConnectionCount> count)
     : context_(context),
       options_(options),
       count_(std::move(count)),
       read_buffer_(limits::kClientReadBytes),
       large_frames_(options.max_large_frames_bytes),
-      response_budget_(options.max_reply_bytes, kMaxInProgressBytes),
+      delayed_frames_(options.max_large_frames_bytes / 2),
+      socket_buffers_(options.max_socket_bytes),
+      response_budget_(options.max_reply_bytes, options.max_stalled_reply_bytes, kMaxInProgressBytes,
+                       options.fetch_reads),
       new_handshakes_(make_handshake_lane(options)),
       begun_handshakes_(make_handshake_lane(options)),
       sweep_timer_(context),
@@ -72,6 +93,7 @@ void SessionGroup::adopt(asio::ip::tcp::socket socket, const MakeProtocol& make_
   } else {
     session->start();
   }
+  divide_socket_buffers();
   if (!sweeping_ && !sessions_.empty()) arm_sweep();
 }
 
@@ -85,9 +107,26 @@ void SessionGroup::remove(ClientSession& session) {
   finish_stop();
 }
 
-void SessionGroup::change_buffered(std::size_t before, std::size_t now) {
-  WALRUS_ASSERT(buffered_bytes_ >= before);
-  buffered_bytes_ = buffered_bytes_ - before + now;
+void SessionGroup::change_charges(const SessionCharges& before, const SessionCharges& now) {
+  used_.buffered += now.buffered - before.buffered;
+  used_.large_frame += now.large_frame - before.large_frame;
+  used_.buffers += now.buffers - before.buffers;
+  used_.unsent += now.unsent - before.unsent;
+  used_.state += now.state - before.state;
+  used_.socket += now.socket - before.socket;
+  if (now.unsent == before.unsent) return;
+  if (options_.fetch_reads != nullptr) options_.fetch_reads->set_budget_full(used_.unsent >= options_.max_reply_bytes);
+  response_budget_.change_unsent(before.unsent, now.unsent);
+}
+
+std::optional<std::size_t> SessionGroup::socket_share() const {
+  if (socket_buffers_.share() == SocketBuffers::kUnlimited) return std::nullopt;
+  return socket_buffers_.share();
+}
+
+void SessionGroup::divide_socket_buffers() {
+  if (!socket_buffers_.divide_among(sessions_.size())) return;
+  for (const auto& session : sessions_) session->memory().limit_socket_buffers();
 }
 
 void SessionGroup::on_access_change() {
@@ -148,6 +187,7 @@ void SessionGroup::sweep() {
     const auto session = sessions_[i];
     session->sweep();
   }
+  divide_socket_buffers();
   sweeping_ = false;
   if (!sessions_.empty()) arm_sweep();
 }

@@ -22,7 +22,9 @@
 #include "base/counters.h"
 #include "base/ids.h"
 #include "base/limits.h"
+#include "base/memory_pools.h"
 #include "io/admission.h"
+#include "io/fetch_reads.h"
 #include "io/loop.h"
 #include "io/slow_lane.h"
 #include "net/client/byte_budget.h"
@@ -30,6 +32,7 @@
 #include "net/client/client_session.h"
 #include "net/client/quota_usage.h"
 #include "net/client/response_budget.h"
+#include "net/client/socket_buffers.h"
 #include "net/tls_port.h"
 
 namespace walrus::net {
@@ -44,9 +47,14 @@ inline constexpr auto kExhaustedResponseTimeout = std::chrono::seconds(2);
 
 struct SessionOptions {
   std::size_t max_frame_bytes = limits::kMaxFrameBytes;
-  std::size_t max_client_bytes = limits::kMaxClientBytes;
-  std::size_t max_large_frames_bytes = limits::kMaxLargeFramesBytes;
-  std::size_t max_reply_bytes = kResponseBudgetBytes;
+  std::size_t max_request_bytes = walrus::max_request_bytes(kLargestMemory);  ///< in Kafka's protocol, and after HELLO
+  /// Of requests and responses, including what pending requests may need. Beyond it, connections pipeline little.
+  std::size_t max_client_bytes = kLargestMemory.writes;
+  std::size_t max_large_frames_bytes = kLargestMemory.large_frames;
+  std::size_t max_buffer_bytes = kLargestMemory.connection_buffers;  ///< beyond it, the group is_tight()
+  std::size_t max_reply_bytes = kMaxResponseBudgetBytes;
+  std::size_t max_stalled_reply_bytes = kLargestMemory.responses;  ///< with those that wait for other nodes
+  std::size_t max_socket_bytes = kLargestMemory.socket_buffers;
   std::uint64_t bytes_per_second = 0;  ///< of requests and replies of one connection; 0: no limit
   NodeId node = {};                    ///< for HELLO
   std::chrono::milliseconds sweep_interval = std::chrono::seconds(1);
@@ -55,11 +63,15 @@ struct SessionOptions {
   std::chrono::milliseconds exhausted_response_timeout = kExhaustedResponseTimeout;
   std::chrono::milliseconds linger_timeout = limits::kLingerTimeout;
   std::chrono::milliseconds login_timeout = limits::kLoginTimeout;
-  UserRates* user_rates = nullptr;     ///< shared by all loops; outlives the group
-  QuotaUsage* quota_usage = nullptr;   ///< shared by all loops; outlives the group
-  io::Loop* loop = nullptr;            ///< null: requests are not timed, and TLS handshakes are not paced
-  io::Admission* admission = nullptr;  ///< of writes; outlives the group. Needs `loop`. Null: all are admitted
+  UserRates* user_rates = nullptr;        ///< shared by all loops; outlives the group
+  QuotaUsage* quota_usage = nullptr;      ///< shared by all loops; outlives the group
+  io::Loop* loop = nullptr;               ///< null: requests are not timed, and TLS handshakes are not paced
+  io::Admission* admission = nullptr;     ///< of writes; outlives the group. Needs `loop`. Null: all are admitted
+  io::FetchReads* fetch_reads = nullptr;  ///< outlives the group; may be null
   std::shared_ptr<Counters> counters = std::make_shared<Counters>();  ///< of the loop; never null
+
+  /// Sets all limits of memory.
+  void limit_to(const MemoryAmounts& memory);
 };
 
 /// Client connections of all shards together; any thread.
@@ -101,7 +113,9 @@ class SessionGroup {
 
   std::size_t sessions() const { return sessions_.size(); }
   /// Bytes in memory for all sessions together, plus those that their pending requests may need.
-  std::size_t buffered_bytes() const { return buffered_bytes_; }
+  std::size_t buffered_bytes() const { return used_.buffered; }
+  /// What the sessions use, apart from their writes, which the admission counts.
+  MemoryAmounts memory() const;
   /// Memory that the sessions have allocated for buffers, used or not.
   std::size_t buffer_bytes() const;
   bool stopping() const { return static_cast<bool>(stopped_); }
@@ -116,24 +130,33 @@ class SessionGroup {
   /// turn() is called at the end of this turn of the loop.
   void schedule(std::shared_ptr<ClientSession> session);
   void remove(ClientSession& session);
-  void change_buffered(std::size_t before, std::size_t now);
+  void change_buffered(std::size_t before, std::size_t now) { used_.buffered += now - before; }
+  void change_charges(const SessionCharges& before, const SessionCharges& now);
+  /// The sessions have too many buffers. They read little at a time, and keep no empty buffer.
+  bool is_tight() const { return used_.buffers >= options_.max_buffer_bytes; }
+  /// For Socket::limit_buffers().
+  std::optional<std::size_t> socket_share() const;
   /// Where the first steps of TLS handshakes wait, or the later ones. Null without SessionOptions::loop.
   io::SlowLane* handshake_lane(bool is_first_step) {
     return (is_first_step ? new_handshakes_ : begun_handshakes_).get();
   }
   ByteBudget& large_frames() { return large_frames_; }
+  ByteBudget& delayed_frames() { return delayed_frames_; }
+  /// In bytes: where the last turn in large_frames() began.
+  std::int64_t& frame_rank() { return frame_rank_; }
   ResponseBudget& response_budget() { return response_budget_; }
   /// As ResponseBudget::wait().
   void wait_for_response_budget(std::size_t bytes, std::function<bool()> granted);
   /// Calls ResponseReservation::on_client_caught_up() when the client has read its responses, or the budget is idle.
   void wait_until_read(std::weak_ptr<ClientSession> session);
-  bool exhausted() const { return buffered_bytes_ >= options_.max_client_bytes; }
+  bool exhausted() const { return used_.buffered >= options_.max_client_bytes; }
   /// Number of the current sweep; the coarse clock of the deadlines.
   std::uint64_t sweep_number() const { return sweep_number_; }
   Counters& counters() const { return *options_.counters; }
   std::uint64_t sweeps_in(std::chrono::milliseconds time) const;
 
  private:
+  void divide_socket_buffers();
   void run_scheduled();
   void arm_sweep();
   void sweep();
@@ -148,13 +171,16 @@ class SessionGroup {
   std::shared_ptr<ConnectionCount> count_;
   std::vector<char> read_buffer_;
   ByteBudget large_frames_;
+  ByteBudget delayed_frames_;
+  std::int64_t frame_rank_ = 0;
+  SocketBuffers socket_buffers_;
   ResponseBudget response_budget_;
   std::unique_ptr<io::SlowLane> new_handshakes_;
   std::unique_ptr<io::SlowLane> begun_handshakes_;  // so that none waits behind a storm twice
   std::vector<std::shared_ptr<ClientSession>> sessions_;
   std::vector<std::shared_ptr<ClientSession>> scheduled_;
   std::vector<std::shared_ptr<ClientSession>> running_;  // what run_scheduled() works on; kept for its memory
-  std::size_t buffered_bytes_ = 0;
+  SessionCharges used_;
   std::uint64_t sweep_number_ = 0;
   bool sweeping_ = false;
   std::deque<std::weak_ptr<ClientSession>> slow_readers_;  // clients that must read before they get more responses

@@ -79,8 +79,8 @@ ReadCache::ChunkPtr CachedRead::load(const ChunkRange& range, bool ahead, FileCa
   if (!file) {
     if (context_.files.at_limit()) return nullptr;
     const io::OpenOptions options{.direct = context_.queue.is_disk_fast(), .no_read_ahead = true};
-    auto opened = context_.disk.open(segment_->data_path_, options, &context_.loop);
-    if (!opened) return nullptr;
+    auto opened = context_.files.open_again(segment_->data_path_, options);
+    if (!opened || !*opened) return nullptr;
     file = *std::move(opened);
   }
   ReadCache::ChunkPtr chunk =

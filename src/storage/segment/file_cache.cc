@@ -63,6 +63,13 @@ Result<FileCache::FilePtr> FileCache::open_or_create(const std::string& director
   return file;
 }
 
+Result<FileCache::FilePtr> FileCache::open_again(const std::string& path, const io::OpenOptions& options) {
+  if (std::cmp_greater(second_handles_.use_count(), std::max<std::size_t>(max_open_ / 4, 1))) return nullptr;
+  WALRUS_ASSIGN(FilePtr file, disk_.open(path, options, &loop_));
+  const auto counted = std::make_shared<std::pair<std::shared_ptr<char>, FilePtr>>(second_handles_, std::move(file));
+  return FilePtr(counted, counted->second.get());
+}
+
 void FileCache::forget(const std::string& path) {
   const auto found = by_path_.find(path);
   if (found == by_path_.end()) return;

@@ -31,6 +31,9 @@ class FileCache {
   /// For a file that is probably new: creates it and its directory if needed. Unless the file is open already,
   /// needs_sync() is called for the directory and its parent.
   Result<FilePtr> open_or_create(const std::string& directory, const std::string& path);
+  /// A second handle that is not kept, such as one that bypasses the page cache. Null while a quarter of `max_open`
+  /// such handles are open: the caller does without.
+  Result<FilePtr> open_again(const std::string& path, const io::OpenOptions& options);
   /// Closes the file once it is not in use any more.
   void forget(const std::string& path);
 
@@ -68,7 +71,8 @@ class FileCache {
   io::Loop& loop_;
   const std::size_t capacity_;
   const std::size_t max_open_;
-  std::list<Entry> recent_;  // the most recently used first
+  const std::shared_ptr<char> second_handles_ = std::make_shared<char>();  // each holds a reference
+  std::list<Entry> recent_;                                                // the most recently used first
   std::unordered_map<std::string, std::list<Entry>::iterator> by_path_;
   std::set<std::string> unsynced_;  // directories
   std::set<std::string> syncing_;   // those that sync_some_directories() covers

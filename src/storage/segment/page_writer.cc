@@ -20,7 +20,7 @@ constexpr std::uint64_t kUrgentWriteBackBytes = 128 * limits::kKiB;
 Status PageWriter::open_direct() {
   if (direct_) return {};
   const io::OpenOptions options{.mode = io::OpenOptions::Mode::kReadWrite, .direct = true};
-  WALRUS_ASSIGN(direct_, context_.disk.open(path_, options, &context_.loop));
+  WALRUS_ASSIGN(direct_, context_.files.open_again(path_, options));
   return {};
 }
 
@@ -36,12 +36,13 @@ bool PageWriter::writes_direct(std::uint64_t position, std::uint64_t bytes, bool
 void PageWriter::write(std::shared_ptr<io::File> file, std::uint64_t position, std::vector<SharedBytes> batches,
                        bool is_run, io::Done done) {
   const std::uint64_t bytes = total_size(batches);
-  const bool direct = writes_direct(position, bytes, is_run);
-  if (Status opened = direct ? open_direct() : Status(); !opened) {
+  const bool wants_direct = writes_direct(position, bytes, is_run);
+  if (Status opened = wants_direct ? open_direct() : Status(); !opened) {
     return context_.loop.post([this, opened = std::move(opened), done = std::move(done)]() mutable {
       if (!context_.gone) done(std::move(opened));
     });
   }
+  const bool direct = wants_direct && direct_;
   auto on_written = [this, position, bytes, direct, is_run, done = std::move(done)](Status status) mutable {
     if (context_.gone) return;
     if (status && direct) dirty_pages_.on_direct_write();
@@ -58,7 +59,7 @@ void PageWriter::write(std::shared_ptr<io::File> file, std::uint64_t position, s
 /// use the sync's handle.
 void PageWriter::write_back(std::uint64_t end, io::Done done) {
   const std::uint64_t worth = context_.queue.is_flush_urgent() ? kUrgentWriteBackBytes : kWriteBackBytes;
-  if (dirty_pages_.at_end() < worth || context_.files.at_limit() || !open_direct()) return done({});
+  if (dirty_pages_.at_end() < worth || context_.files.at_limit() || !open_direct() || !direct_) return done({});
   const std::uint64_t dirty_from = end - std::min(end, dirty_pages_.take_for_write_back());
   const std::uint64_t from = dirty_from / limits::kDirectAlignment * limits::kDirectAlignment;
   context_.queue.write_back(class_, *direct_, from, end - from,

@@ -39,6 +39,7 @@ class PageWriter {
   void close() { direct_.reset(); }
 
  private:
+  /// `direct_` stays null if the shard has too many files open.
   Status open_direct();
   bool writes_direct(std::uint64_t position, std::uint64_t bytes, bool is_run) const;
   void write_back(std::uint64_t end, io::Done done);

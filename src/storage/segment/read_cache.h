@@ -48,6 +48,7 @@ class ReadCache {
   ChunkPtr add(Key key, std::size_t bytes, bool ahead);
   /// Runs `read_ahead` after a short delay: a response should be on its way before the loop reads for the next one.
   void defer(io::Task read_ahead);
+  std::size_t bytes() const { return bytes_; }
   /// Drops all chunks. Waiters and deferred tasks never run.
   void clear();
 

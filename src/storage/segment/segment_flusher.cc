@@ -311,6 +311,12 @@ Space SegmentFlusher::owed_space() const {
           .inodes = owed_files_ * kSegmentInodes};
 }
 
+MemoryAmounts SegmentFlusher::memory() const {
+  return {.wal_queue = wal_.memory_bytes(),
+          .unwritten = unwritten_bytes_ + deferred_bytes_,
+          .read_cache = context_->read_cache.bytes()};
+}
+
 void SegmentFlusher::owes_no_file(LocalSegment& segment) {
   if (std::exchange(segment.flush_state().owes_file, false)) --owed_files_;
 }

@@ -88,6 +88,8 @@ class SegmentFlusher {
 
   /// Writes and syncs everything; `done` gets the first error.
   void flush_all(io::Done done);
+  /// As ShardStore::memory().
+  MemoryAmounts memory() const;
   NeededLogFiles& log_files() { return log_files_; }
 
  private:

@@ -94,6 +94,7 @@ class WalWriter {
   bool writable() const;
   /// An upper bound for the bytes of the entries that are queued or being written.
   std::uint64_t in_flight_bytes() const { return pending_.bytes() + window_.bytes(); }
+  std::size_t memory_bytes() const { return in_flight_bytes() + window_.buffer_bytes(); }
   void when_writable(io::Task task);
 
   /// Applies from the next write on.

@@ -1,5 +1,6 @@
 #include "storage/wal/write_window.h"
 
+#include <algorithm>
 #include <memory>
 
 #include "io/disk_scheduler.h"
@@ -50,7 +51,16 @@ void WriteWindow::reuse(const WalGroupPtr& group) {
   group->entries.clear();
   // The buffer of a very large batch is not kept, nor is every group that has piled up behind one slow write.
   if (group->buffer.capacity() > 2 * options_.wal_max_write_bytes) group->buffer = {};
-  if (unused_.size() < 2 * options_.wal_writes_in_flight) unused_.push_back(group);
+  const std::size_t affordable =
+      std::max<std::size_t>(options_.wal_max_queued_bytes / (4 * options_.wal_max_write_bytes), 2);
+  if (unused_.size() < std::min(2 * options_.wal_writes_in_flight, affordable)) unused_.push_back(group);
+}
+
+std::size_t WriteWindow::buffer_bytes() const {
+  std::size_t bytes = 0;
+  for (const WalGroupPtr& group : groups_) bytes += group->buffer.capacity();
+  for (const WalGroupPtr& group : unused_) bytes += group->buffer.capacity();
+  return bytes;
 }
 
 std::deque<WalGroupPtr> WriteWindow::abandon_all() {

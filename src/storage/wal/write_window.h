@@ -44,6 +44,9 @@ class WriteWindow {
            groups_.size() < limits::kWalMaxGroups;
   }
 
+  /// The memory for the copies that go to the disk, used or not.
+  std::size_t buffer_bytes() const;
+
   /// A group to fill, and then to add().
   WalGroupPtr unused_group();
   void add(const WalGroupPtr& group);

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/memory_pools.h"
 #include "metadata/state/partitions/topic_settings.h"
 #include "storage/plain_batch.h"
 #include "tests/fakes/compressed_batch.h"
@@ -61,7 +62,7 @@ TEST_F(TopicCompression, ChangesNothingButTheCodec) {
 TEST_F(TopicCompression, WaitsWhileGrownBatchesFillItsMemory) {
   Compressor compressor(loop_, {});
   const std::string small =
-      batch_with(std::string(Compressor::kMaxGrownBytes / 5 + 10'000, 'v'), storage::Codec::kZstd);
+      batch_with(std::string(kLargestMemory.recompressed / 5 + 10'000, 'v'), storage::Codec::kZstd);
   std::size_t finished = 0;
   std::vector<std::shared_ptr<CompressionJob>> jobs(7);
   for (auto& job : jobs) job = compressor.start(std::make_shared<std::string>(small), {}, [&] { ++finished; });

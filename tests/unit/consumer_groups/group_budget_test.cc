@@ -10,6 +10,9 @@
 namespace walrus::consumer_groups {
 namespace {
 
+constexpr std::size_t kCapacity = std::size_t{256} << 20;
+constexpr std::size_t kReserve = std::size_t{32} << 20;
+
 constexpr std::size_t kMebibyte = std::size_t{1} << 20;
 
 class GroupBudgetTest : public testing::Test {
@@ -35,7 +38,7 @@ class GroupBudgetTest : public testing::Test {
 };
 
 TEST_F(GroupBudgetTest, OneConnectionLeavesSpaceForTheLargestGroupOfItsNeighbour) {
-  EXPECT_EQ(fill([] { return Sender{"host", 1}; }, 1), (GroupBudget::kCapacity + GroupBudget::kReserve) / 3);
+  EXPECT_EQ(fill([] { return Sender{"host", 1}; }, 1), (kCapacity + kReserve) / 3);
   EXPECT_TRUE(take({"host", 2}, 16 * kMebibyte));
 }
 
@@ -48,8 +51,7 @@ TEST_F(GroupBudgetTest, OnlyOtherGroupsOfAConnectionAreItsOwnExcess) {
 }
 
 TEST_F(GroupBudgetTest, ManyConnectionsLeaveHalfToOtherSources) {
-  EXPECT_LE(fill([&] { return Sender{"host", ++connections_}; }, 1),
-            (GroupBudget::kCapacity + GroupBudget::kReserve) / 2);
+  EXPECT_LE(fill([&] { return Sender{"host", ++connections_}; }, 1), (kCapacity + kReserve) / 2);
   EXPECT_TRUE(take({"other", 2}, 32 * kMebibyte));
 }
 
@@ -61,14 +63,14 @@ TEST_F(GroupBudgetTest, LargeRequestsLeaveSpaceForSmallOnesOfTheSameSource) {
 TEST_F(GroupBudgetTest, TheTotalIsBoundedAndEverythingComesBack) {
   std::mt19937_64 random(test_seed());
   const auto anybody = [&] { return Sender{std::to_string(random() % 50), random() % 500}; };
-  EXPECT_LE(fill(anybody, 1'024), GroupBudget::kCapacity + GroupBudget::kReserve);
+  EXPECT_LE(fill(anybody, 1'024), kCapacity + kReserve);
   for (GroupBudget::Charge& group : groups_) {
     group.transfer_to(anybody());
     group.resize(random() % kMebibyte);
   }
   groups_.clear();
-  EXPECT_TRUE(budget_.fits(anybody(), GroupBudget::kCapacity / 3));
-  EXPECT_FALSE(budget_.fits(anybody(), GroupBudget::kCapacity / 3 + 1));
+  EXPECT_TRUE(budget_.fits(anybody(), kCapacity / 3));
+  EXPECT_FALSE(budget_.fits(anybody(), kCapacity / 3 + 1));
 }
 
 }  // namespace

@@ -118,6 +118,20 @@ TEST(Admission, HeavyClientsGetEqualBytesWhateverTheSizeOfTheirWork) {
   EXPECT_NEAR(scene.admission.rates().at("2000"), 5e6, 1e6);
 }
 
+TEST(Admission, WorkWaitsForMemoryAlthoughTheWindowHasRoom) {
+  Resource resource{.bytes_per_second = 10'000'000};
+  Scene scene;
+  Client holder(scene.admission, resource, 1, 0);
+  holder.change_memory(0, kOptions.max_bytes);
+  scene.add(10, resource, 100'000);
+  const Client light(scene.admission, resource, 20, 1, 100ms);
+  EXPECT_EQ(scene.goodput(), 0);
+  EXPECT_TRUE(scene.admission.lacks_memory());
+  EXPECT_GT(light.done_bytes, 1'000U);
+  holder.change_memory(kOptions.max_bytes, 0);
+  EXPECT_GT(scene.goodput(), 9e6);
+}
+
 TEST(Admission, ALatencyAboveTheTargetIsNotTakenForAQueue) {
   for (const Duration latency : {110ms, 200ms, 300ms}) {
     for (const std::uint64_t bytes : {5'000U, 500'000U}) {

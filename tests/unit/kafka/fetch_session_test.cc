@@ -56,7 +56,7 @@ class FetchSessionTest : public testing::Test {
   }
   void move(std::uint32_t index) { (*watches_.at(index).lock())(); }
 
-  const std::shared_ptr<std::size_t> in_shard_ = std::make_shared<std::size_t>(0);
+  const std::shared_ptr<SessionPartitions> in_shard_ = std::make_shared<SessionPartitions>(100'000);
   FetchSession session_;
   FetchResponse response_;
   std::map<std::uint32_t, std::weak_ptr<io::Task>> watches_;
@@ -112,7 +112,7 @@ TEST_F(FetchSessionTest, ReadsAnIdlePartitionWithAnotherEpochAndDropsTheWatchOfA
   request.forgotten = {{.name = "logs", .partitions = {2}}};
   EXPECT_THAT(begin(request), ElementsAre(0));
   EXPECT_TRUE(watches_.at(2).expired());
-  EXPECT_EQ(*in_shard_, 2U);
+  EXPECT_EQ(in_shard_->count, 2U);
 }
 
 TEST_F(FetchSessionTest, ReadsIdlePartitionsNowAndThen) {
@@ -128,7 +128,7 @@ TEST_F(FetchSessionTest, ReadsIdlePartitionsNowAndThen) {
 }
 
 TEST_F(FetchSessionTest, IsNotBegunWithoutRoomAndGivesItsRoomBack) {
-  *in_shard_ = kMaxSessionPartitions - 3;
+  in_shard_->count = in_shard_->max - 3;
   {
     FetchSession early;
     EXPECT_EQ(early.begin(request_of(0, 2), false, 7, in_shard_), KafkaError::kNone);
@@ -136,7 +136,7 @@ TEST_F(FetchSessionTest, IsNotBegunWithoutRoomAndGivesItsRoomBack) {
     EXPECT_EQ(session_.begin(request_of(0, 2), false, 7, in_shard_), KafkaError::kNone);
     EXPECT_FALSE(session_.has_request());
   }
-  EXPECT_EQ(*in_shard_, kMaxSessionPartitions - 3);
+  EXPECT_EQ(in_shard_->count, in_shard_->max - 3);
   EXPECT_THAT(begin(request_of(0, 2)), ElementsAre(0, 1));
   end(false);
   EXPECT_EQ(response_.session, 7);

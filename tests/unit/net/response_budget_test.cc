@@ -20,7 +20,7 @@ class ResponseBudgetTest : public testing::Test {
     });
   }
 
-  ResponseBudget budget_{kLimit, kAtOnce};
+  ResponseBudget budget_{kLimit, 4 * kLimit, kAtOnce};
   std::vector<int> granted_;
 };
 
@@ -66,7 +66,7 @@ TEST_F(ResponseBudgetTest, WhoIsKnownToReadGoesOnWhileOthersFillTheRoom) {
   EXPECT_FALSE(budget_.try_reserve(60, true)) << "few at a time, they too";
   budget_.release(60, budget_.round());
   EXPECT_TRUE(granted_.empty());
-  budget_.change_unsent(kLimit, kLimit + kReaderReserveBytes);
+  budget_.change_unsent(kLimit, kLimit + budget_.reader_reserve());
   EXPECT_FALSE(budget_.try_reserve(60, true)) << "the reserve has a bound, too";
 }
 
@@ -90,7 +90,7 @@ TEST_F(ResponseBudgetTest, RepliesThatWaitForAnotherNodeKeepNobodyFromTheirsForL
 TEST_F(ResponseBudgetTest, AllThatIsBeingMadeHasABoundWhateverItWaitsFor) {
   for (int i = 0; i < 100; ++i) wait(100, i);
   for (int i = 0; i < 20; ++i) budget_.check_progress();
-  EXPECT_EQ(budget_.reserved(), kMaxBudgetMultiple * kLimit);
+  EXPECT_EQ(budget_.reserved(), 4 * kLimit);
   EXPECT_FALSE(budget_.exhausted()) << "nobody has replies to take";
 }
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/log.h"
+#include "base/memory_pools.h"
 #include "io/sim/sim_loop.h"
 #include "producers/partition_producers.h"
 #include "storage/transaction_batch.h"
@@ -170,11 +171,11 @@ TEST_F(LoneReplica, RefusesProducersAtTheBoundUntilOneCannotRetryAnyMore) {
 }
 
 TEST_F(LoneReplica, HasAFewPlacesWhenOtherTopicsFillTheShard) {
-  shard_->led_kafka_producers() = limits::kMaxShardKafkaProducers;
+  shard_->led_kafka_producers() = kLargestMemory.kafka_producers;
   for (std::uint64_t id = 0; id < limits::kMinKafkaProducers; ++id) ASSERT_EQ(write(id), "new");
   EXPECT_EQ(write(1000), error_text(ErrorCode::kTooManyProducers));
   leader_.reset();
-  EXPECT_EQ(shard_->led_kafka_producers(), limits::kMaxShardKafkaProducers) << "the topic has left";
+  EXPECT_EQ(shard_->led_kafka_producers(), kLargestMemory.kafka_producers) << "the topic has left";
 }
 
 TEST_F(LoneReplica, LogsOnceAndReportsThatItsLogCannotBeRead) {

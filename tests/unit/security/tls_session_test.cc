@@ -249,7 +249,7 @@ TEST_F(TlsRecordsByHand, AStreamOfKeyUpdatesIsReadInSteps) {
     records_.update_keys();
   }
   send(stream + records_.seal(Records::kData, "request"));
-  EXPECT_EQ(read(), "");
+  for (int step = 0; step < 2; ++step) EXPECT_EQ(read(), "");
   EXPECT_EQ(read(), "request");
 }
 

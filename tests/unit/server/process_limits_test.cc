@@ -49,17 +49,5 @@ TEST_F(CgroupLimits, InVersion1AContainerSeesItsOwnGroupAsTheRoot) {
   EXPECT_EQ(of("3:cpu,cpuacct:/docker/abc\n"), ProcessLimits());
 }
 
-TEST(SizedDefaultsTest, FollowTheProcessorsAndTheMemory) {
-  const SizedDefaults unlimited = defaults_within({.processors = 64});
-  EXPECT_EQ(unlimited.shards, 8U);
-  EXPECT_EQ(unlimited.metadata_bytes, limits::kMetadataBytes);
-  EXPECT_EQ(unlimited.cleaner_map_bytes, limits::kKeyMapBytes);
-  const SizedDefaults small = defaults_within({.processors = 64, .memory_bytes = 768 * limits::kMiB});
-  EXPECT_EQ(small.shards, 2U);
-  EXPECT_EQ(small.metadata_bytes, 256 * limits::kMiB);
-  EXPECT_EQ(small.cleaner_map_bytes, 96 * limits::kMiB);
-  EXPECT_EQ(defaults_within({.processors = 1, .memory_bytes = 1}).shards, 1U);
-}
-
 }  // namespace
 }  // namespace walrus::server

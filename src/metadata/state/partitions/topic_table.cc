@@ -75,7 +75,7 @@ Status check_count(const Draft& draft, const TopicInfo& topic, std::uint32_t cou
 Status put_topic(Draft& draft, Version index, TopicInfo changed, std::uint32_t count,
                  const MirroredPartitions& mirrored = {}) {
   const std::uint32_t before = std::exchange(changed.partitions, count);
-  WALRUS_TRY(check_growth(draft, (count - before) * cost_of_new_partition(changed.name)));
+  WALRUS_TRY(check_growth(draft, (count - before) * cost_of_new_partition(draft, changed.name)));
   inherit_defaults(changed, draft.cluster_defaults());
   const auto topic = std::make_shared<const TopicInfo>(std::move(changed));
   const std::uint64_t first_epoch = first_epoch_of(draft, topic->name);

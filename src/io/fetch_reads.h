@@ -1,0 +1,29 @@
+// Counts the reads of partitions that are in flight for the fetches of one shard's clients. Each may bring a whole
+// batch, and the budget for responses does not cover them all: a read goes on after its fetch has given up, and a fetch
+// that waits for records holds no budget, although one append may wake thousands. Any thread.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+
+namespace walrus::io {
+
+class FetchReads {
+ public:
+  explicit FetchReads(std::size_t max_in_flight) : max_in_flight_(max_in_flight) {}
+
+  void begin() { in_flight_.fetch_add(1, std::memory_order_relaxed); }
+  void end() { in_flight_.fetch_sub(1, std::memory_order_relaxed); }
+  /// No fetch should get budget now.
+  bool is_full() const { return in_flight_.load(std::memory_order_relaxed) >= max_in_flight_; }
+  /// Otherwise a fetch that has waited returns no records, and the client's next one reserves budget as usual.
+  bool has_room_without_budget() const { return !is_full() && !is_budget_full_.load(std::memory_order_relaxed); }
+  void set_budget_full(bool is_full) { is_budget_full_.store(is_full, std::memory_order_relaxed); }
+
+ private:
+  const std::size_t max_in_flight_;
+  std::atomic<std::size_t> in_flight_ = 0;
+  std::atomic<bool> is_budget_full_ = false;
+};
+
+}  // namespace walrus::io

@@ -1,0 +1,49 @@
+// What many connections can cost together.
+#include <gtest/gtest.h>
+
+#include <list>
+#include <string>
+
+#include "net/client/socket_buffers.h"
+#include "tests/harness/idle_threads.h"
+#include "tests/unit/net/raw_client.h"
+#include "tests/unit/net/session_server.h"
+
+namespace walrus::net {
+namespace {
+
+TEST(SocketBuffers, AreSharedEquallyAndRiseLaterThanTheyFall) {
+  SocketBuffers buffers(32 * limits::kMiB);
+  EXPECT_FALSE(buffers.divide_among(2));
+  EXPECT_TRUE(buffers.divide_among(129));
+  EXPECT_EQ(buffers.share(), 64 * limits::kKiB);
+  EXPECT_FALSE(buffers.divide_among(128));
+  EXPECT_TRUE(buffers.divide_among(80));
+  EXPECT_EQ(buffers.share(), 128 * limits::kKiB);
+  EXPECT_TRUE(buffers.divide_among(0));
+  EXPECT_EQ(buffers.share(), SocketBuffers::kUnlimited);
+}
+
+TEST(SessionMemory, PartialFramesOfManyClientsWaitInTheirSockets) {
+  constexpr std::size_t kClients = 100;
+  SessionOptions options;
+  options.max_buffer_bytes = 256 * limits::kKiB;
+  options.max_large_frames_bytes = 256 * limits::kKiB;
+  SessionServer server(options);
+  const std::string request = frame("PUT t " + std::string(50'000, 'x'));
+  std::list<RawClient> clients;
+  for (std::size_t i = 0; i < kClients; ++i) clients.emplace_back(server.port()).send(request.substr(0, 49'000));
+  ASSERT_TRUE(server.wait_until([](auto& s) { return s.group().sessions() == kClients; }));
+  ASSERT_TRUE(test::other_threads_become_idle());
+  EXPECT_LE(server.run([](auto& s) { return s.group().buffer_bytes(); }),
+            options.max_buffer_bytes + options.max_large_frames_bytes + 2 * kClients * limits::kTightClientBytes);
+
+  RawClient light(server.port());
+  light.send(frame("PUT t x"));
+  EXPECT_EQ(light.reply(), "OK");
+  for (RawClient& client : clients) client.send(request.substr(49'000));
+  for (RawClient& client : clients) EXPECT_EQ(client.reply(), "OK");
+}
+
+}  // namespace
+}  // namespace walrus::net
