@@ -17,7 +17,6 @@ using Reader = broker::PartitionReader;
 constexpr std::size_t kSliceBytes = limits::kMiB;
 constexpr std::size_t kMinShareBytes = 8 * limits::kKiB;
 constexpr std::size_t kMaxRunBytes = 16 * limits::kMiB;
-constexpr std::size_t kMaxAllRunsBytes = 256 * limits::kMiB;
 constexpr auto kLeaderPause = std::chrono::milliseconds(50);
 
 bool has_more(const RecordScan::Range& range) { return range.next < std::min(range.end, range.until); }
@@ -37,6 +36,8 @@ bool RecordScan::more() const { return std::ranges::any_of(ranges_, has_more); }
 bool RecordScan::finished() const {
   return std::ranges::all_of(ranges_, [](const Range& range) { return range.next >= range.until; });
 }
+
+std::size_t RecordScan::max_run_bytes() const { return std::min(exchange_.context.max_scan_bytes / 2, kMaxRunBytes); }
 
 io::Flow<Status> RecordScan::run(Visit visit, io::Duration wait) {
   io::Loop& loop = exchange_.context.loop;
@@ -63,15 +64,16 @@ io::Flow<Status> RecordScan::run(Visit visit, io::Duration wait) {
 }
 
 io::Flow<Status> RecordScan::refill(Run& run, io::Duration wait) {
-  if (run.all_bytes >= kMaxAllRunsBytes) co_return fail(ErrorCode::kOverloaded, "too many reads at a time");
+  if (run.all_bytes >= exchange_.context.max_scan_bytes)
+    co_return fail(ErrorCode::kOverloaded, "too many reads at a time");
   WALRUS_CO_TRY(exchange_.channel.check_memory());
   std::vector<std::size_t> indexes;
   std::vector<Reader::PartitionRead> reads;
   for (std::size_t i = 0; i < ranges_.size(); ++i) {
     const Range& range = ranges_[i];
-    if (run.buffers[i].head || range.next >= range.until) continue;
+    if (!run.buffers[i].batches.empty() || range.next >= range.until) continue;
     run.buffers[i].asked = true;
-    if (run.bytes >= kMaxRunBytes) continue;
+    if (run.bytes >= max_run_bytes()) continue;
     indexes.push_back(i);
     reads.push_back({.partition = range.partition->name,
                      .from = range.next,
@@ -80,8 +82,9 @@ io::Flow<Status> RecordScan::refill(Run& run, io::Duration wait) {
   }
   if (reads.empty()) co_return Status();
   if (wait > io::Duration(0)) exchange_.channel.park();
-  const Reader::Bounds bounds{
-      .max_bytes = kMaxRunBytes, .max_wait = std::max(wait, io::Duration(0)), .isolation = Isolation::kReadCommitted};
+  const Reader::Bounds bounds{.max_bytes = max_run_bytes(),
+                              .max_wait = std::max(wait, io::Duration(0)),
+                              .isolation = Isolation::kReadCommitted};
   auto parts = co_await io::completion<std::vector<Result<Reader::Part>>>(
       [&](auto done) { exchange_.context.reader.read(std::move(reads), bounds, alive_, done); });
   run.retriable.reset();
@@ -107,8 +110,8 @@ io::Flow<Status> RecordScan::refill(Run& run, io::Duration wait) {
   co_return Status();
 }
 
-/// Finds the next record of a partition in its buffer.
-Status RecordScan::advance(Run& run, std::size_t index) {
+/// Finds the next record of a partition in its buffer, or its next compressed batch.
+Status RecordScan::advance(Run& run, std::size_t index, bool may_decompress) {
   Buffer& buffer = run.buffers[index];
   Range& range = ranges_[index];
   const auto recount = [&run](std::size_t before, std::size_t now) {
@@ -118,11 +121,18 @@ Status RecordScan::advance(Run& run, std::size_t index) {
   for (buffer.head.reset(); !buffer.batches.empty();) {
     SharedBytes& batch = buffer.batches.front();
     if (!buffer.reader) {
+      WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(batch.view()));
+      if (header.codec() != storage::Codec::kNone && header.records > 0 && !std::exchange(may_decompress, false)) {
+        buffer.compressed_ms = header.log_append_time() ? header.max_timestamp_ms : header.first_timestamp_ms;
+        return {};
+      }
       WALRUS_ASSIGN(SharedBytes plain, storage::plain(batch, exchange_.context.decompressed));
       recount(batch.size(), plain.size());
       run.read_bytes += plain.size();
       batch = std::move(plain);
+      buffer.compressed_ms.reset();
       buffer.reader.emplace(batch.view());
+      ++run.open_batches;
     }
     WALRUS_ASSIGN(const auto record, buffer.reader->next());
     if (record && record->offset < range.next) continue;
@@ -135,26 +145,47 @@ Status RecordScan::advance(Run& run, std::size_t index) {
     }
     recount(batch.size(), 0);
     buffer.reader.reset();
+    --run.open_batches;
     buffer.batches.pop_front();
   }
   return {};
 }
 
+Result<bool> RecordScan::decompress(Run& run, std::size_t index) {
+  if (run.open_batches > 0 && run.bytes >= max_run_bytes()) return false;
+  const Status advanced = advance(run, index, true);
+  if (!advanced && (run.open_batches == 0 || advanced.error().code != ErrorCode::kOverloaded))
+    return fail(advanced.error());
+  return advanced.has_value();
+}
+
 Result<bool> RecordScan::merge(Run& run, const Visit& visit) {
   using Head = std::pair<std::int64_t, std::size_t>;  // a timestamp, and the index of its partition
-  std::priority_queue<Head, std::vector<Head>, std::greater<>> heads;
+  using Heads = std::priority_queue<Head, std::vector<Head>, std::greater<>>;
+  Heads heads;
+  Heads postponed;  // compressed batches, for lack of memory
   // False when the partition's next record, which may be the oldest, has yet to be read.
   const auto add_head = [&](std::size_t i) {
     const Buffer& buffer = run.buffers[i];
-    if (buffer.head) heads.emplace(buffer.head->timestamp_ms, i);
-    return buffer.head || buffer.asked || !has_more(ranges_[i]);
+    if (!buffer.batches.empty()) heads.emplace(buffer.head ? buffer.head->timestamp_ms : *buffer.compressed_ms, i);
+    return !buffer.batches.empty() || buffer.asked || !has_more(ranges_[i]);
   };
   for (std::size_t i = 0; i < ranges_.size(); ++i) {
     if (!add_head(i)) return false;
   }
-  while (!heads.empty()) {
-    const std::size_t oldest = heads.top().second;
+  for (std::size_t open_before = run.open_batches; !heads.empty() || !postponed.empty();) {
+    const bool has_room = run.open_batches < std::exchange(open_before, run.open_batches) || heads.empty();
+    for (; has_room && !postponed.empty(); postponed.pop()) heads.push(postponed.top());
+    const auto [timestamp_ms, oldest] = heads.top();
     heads.pop();
+    if (!run.buffers[oldest].head) {
+      if (run.read_bytes >= limits::kMaxScanBytes && run.open_batches == 0) break;
+      WALRUS_ASSIGN(const bool is_open,
+                    run.read_bytes < limits::kMaxScanBytes ? decompress(run, oldest) : Result<bool>(false));
+      if (!is_open) postponed.emplace(timestamp_ms, oldest);
+      if (is_open && !add_head(oldest)) break;
+      continue;
+    }
     const storage::RecordView& record = *run.buffers[oldest].head;
     const Verdict verdict = visit(ranges_[oldest].partition->index, record);
     ranges_[oldest].next = record.offset + 1;

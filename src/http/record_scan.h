@@ -1,5 +1,8 @@
 // Reads partitions side by side and hands their records out merged by time, each partition in its own order.
 //
+// A compressed batch is decompressed when its first timestamp is the oldest. If that needs more memory than a run may
+// have, the batches that are decompressed already come first, although their records are newer.
+//
 // A run ends when its visitor has enough, at the end of all partitions, or after limits::kMaxScanBytes or
 // limits::kMaxScanTime; the next run goes on from there. Failure: a partition without a leader is left out of a run
 // that has found records elsewhere; otherwise its error is the run's. Loop thread only.
@@ -50,7 +53,8 @@ class RecordScan {
     std::deque<SharedBytes> batches;  // the first is decompressed once `reader` is set
     std::optional<storage::BatchReader> reader;
     std::optional<storage::RecordView> head;
-    bool asked = false;  // the last refill got no batches for the partition
+    std::optional<std::int64_t> compressed_ms;  // instead of `head`: the first timestamp of a batch that is compressed
+    bool asked = false;                         // the last refill got no batches for the partition
   };
   /// Counts the buffers of a run in Context::scan_bytes.
   struct Run {
@@ -58,13 +62,17 @@ class RecordScan {
     std::vector<Buffer> buffers;
     std::size_t bytes = 0;
     std::size_t read_bytes = 0;
+    std::size_t open_batches = 0;  // buffers with a `reader`
     std::optional<Error> retriable = {};
     bool taken = false;
     ~Run() { all_bytes -= bytes; }
   };
 
   io::Flow<Status> refill(Run& run, io::Duration wait);
-  Status advance(Run& run, std::size_t index);
+  Status advance(Run& run, std::size_t index, bool may_decompress = false);
+  /// False if the run must finish other batches first.
+  Result<bool> decompress(Run& run, std::size_t index);
+  std::size_t max_run_bytes() const;
   /// Visits records until a partition needs to be read again. True when the visitor has enough.
   Result<bool> merge(Run& run, const Visit& visit);
 

@@ -1,0 +1,98 @@
+"""A node stays within --memory-bytes and its limit of open files (docs/operating/sizing.md). `./dev bench memory` has heavy loads."""
+
+import json
+import resource
+import socket
+import subprocess
+import urllib.parse
+import urllib.request
+
+from kafka.protocol.produce import ProduceRequest
+
+from kafka_port import batch
+from node_case import WALRUSD, NodeCase
+from nodes import until
+
+GZIP, POLICY_VIOLATION = 1, 44
+
+
+def get(node, path):
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://127.0.0.1:{node.admin_port}{path}", timeout=60) as page:
+        return page.read().decode()
+
+
+def write_to_all(port, topic, partitions, records):
+    response = port.call(ProduceRequest[7](None, -1, 60000, [(topic, [(index, records) for index in range(partitions)])]))
+    return {each[1] for each in response.topics[0][1]}
+
+
+class Memory(NodeCase):
+    def connect(self, node, count):
+        return [self.enterContext(socket.create_connection(("127.0.0.1", node.kafka_port), 60)) for _ in range(count)]
+
+    def test_the_start_logs_the_pools_and_the_metrics_have_them(self):
+        node = self.start("--memory-bytes", "256MiB", "--shards", "1")
+        self.assertIn("memory: 256 MiB, with pools of at most: requests 10, writes 12,", self.log(node))
+        memory = node.metrics()["memory"]
+        self.assertLessEqual(sum(pool["limit_bytes"] for pool in memory["pools"]), 192 << 20)
+        until(lambda: 'walrus_memory_pool_limit_bytes{pool="metadata"} 31457280' in get(node, "/metrics"), "the gauge is there")
+
+    def test_too_little_memory_is_named(self):
+        refused = subprocess.run([WALRUSD, "--check-config", "--memory-bytes", "512"], capture_output=True, text=True, check=False)
+        self.assertEqual(refused.returncode, 2)
+        self.assertIn("'512' is 512 bytes, and the minimum is 128MiB", refused.stderr)
+        node = self.start("--memory-bytes", "128M", "--shards", "2")
+        self.assertIn("the minimum is 192 MiB", self.log(node))
+        self.assertIn("node 1 has 128 MiB of memory, and needs 192", self.cli(node, "status"))
+
+    def test_partitions_that_do_not_fit_are_refused_and_those_that_exist_stay(self):
+        node = self.start("--memory-bytes", "512MiB", "--shards", "1")
+        port = self.kafka(node)
+        self.assertEqual([port.create(topic, 3000) for topic in ("fits", "more")], [0, POLICY_VIOLATION])
+        node.process.terminate()
+        self.await_exit(node, 0)
+        self.await_log(self.launch(node, "--memory-bytes", "128MiB", "--shards", "1"), "Kafka clients can connect")
+        self.assertEqual(self.kafka(node).produce("fits", batch([b"x"]), 2999), (0, 0))
+        until(lambda: "budget" in self.try_cli(node, "status").stdout, "status says that the metadata needs more")
+
+    def test_health_warns_before_connections_are_refused(self):
+        node = self.start("--memory-bytes", "128MiB", "--shards", "1")
+        self.connect(node, 850)
+        until(lambda: "over 80 % of the connections" in self.cli(node, "status"), "status warns")
+        self.assertEqual(self.connect(node, 150)[-1].recv(1), b"")
+        self.assertIn("are refused: the limit is", self.log(node))
+
+    def test_connections_leave_files_for_the_logs(self):
+        node = self.node(1)
+        program = self.folder / "limited"
+        program.write_text(f"#!/bin/sh\nulimit -n 1024\nexec '{WALRUSD}' \"$@\"\n")
+        program.chmod(0o755)
+        with open(self.folder / "log1", "w") as log:
+            node.start(program, node, ["--kafka-port", str(node.kafka_port), "--admin-port", str(node.admin_port)], log)
+        self.addCleanup(self.end, node, node.process)
+        self.await_log(node, "Kafka clients can connect")
+        port = self.kafka(node)
+        self.assertEqual(port.create("t", 600), 0)
+        self.connect(node, 800)
+        for _ in range(10):
+            self.assertEqual(write_to_all(port, "t", 600, batch([b"x" * 20_000])), {0})
+        self.assertNotIn("Too many open files", self.log(node))
+
+    def test_a_compressed_topic_of_many_partitions_is_read_and_searched(self):
+        node = self.start("--memory-bytes", "256MiB", "--shards", "1")
+        port = self.kafka(node)
+        self.assertEqual(port.create("logs", 100), 0)
+        lines = [b"%s %d " % (b"warn" if number % 500 == 7 else b"info", number) * 100 for number in range(1000)]
+        self.assertEqual(write_to_all(port, "logs", 100, batch(lines, codec=GZIP)), {0})
+        self.assertEqual(len(json.loads(get(node, "/v1/topics/logs/records?max=10"))["records"]), 10)
+        found, query = [], {"contains": "warn", "max": 1000}
+        while True:
+            page = json.loads(get(node, "/v1/topics/logs/records?" + urllib.parse.urlencode(query)))
+            found += [(each["partition"], each["offset"]) for each in page["records"]]
+            query["from"] = page["cursor"]
+            if not page["more"]:
+                break
+        self.assertEqual(sorted(found), [(partition, offset) for partition in range(100) for offset in (7, 507)])
+
+
+resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
