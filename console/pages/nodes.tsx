@@ -136,6 +136,24 @@ function DiskUses({ uses }: { uses: NonNullable<Node["report"]>["disk_uses"] }) 
   );
 }
 
+function Memory({ memory }: { memory: NonNullable<Node["report"]>["memory"] }) {
+  if (!memory) return null;
+  return (
+    <>
+      <h2>Memory</h2>
+      <p className="muted">
+        The node uses {plain(bytes(memory.used_bytes))} of {plain(bytes(memory.limit_bytes))}. Its heap
+        has {plain(bytes(memory.heap_bytes))}, of which {plain(bytes(memory.unaccounted_bytes))} are in no pool.
+      </p>
+      <Table label="Pools of memory" rows={memory.pools} id={(pool) => pool.name} columns={[
+        { title: "Pool", cell: (pool) => pool.name },
+        { title: "In use", width: 92, number: true, cell: (pool) => <Amount value={pool.used_bytes} as={bytes} /> },
+        { title: "Size", width: 92, number: true, cell: (pool) => <Amount value={pool.limit_bytes} as={bytes} /> },
+      ]} />
+    </>
+  );
+}
+
 function ReportFacts({ report }: { report: NonNullable<Node["report"]> }) {
   const expires = report.certificate_expires_seconds;
   return (
@@ -151,6 +169,7 @@ function ReportFacts({ report }: { report: NonNullable<Node["report"]> }) {
         Connections: whole(report.connections),
       }} />
       <DiskUses uses={report.disk_uses} />
+      <Memory memory={report.memory} />
       <h2>Process</h2>
       <Facts facts={{
         Version: report.version,

@@ -203,6 +203,9 @@ spec:
             - name: WALRUS_JOIN
               value: walrus-0.$(NODE_DOMAIN):6000,walrus-1.$(NODE_DOMAIN):6000,walrus-2.$(NODE_DOMAIN):6000
             - {name: WALRUS_SHARDS, value: "1"}
+            - name: WALRUS_MEMORY_BYTES
+              valueFrom:
+                resourceFieldRef: {containerName: walrusd, resource: requests.memory}
             - name: WALRUS_RACK
               valueFrom:
                 fieldRef: {fieldPath: spec.nodeName}

@@ -164,6 +164,13 @@ groups:
         annotations:
           summary: "Writers wait at {{ $labels.instance }}, since it is overloaded."
           description: "walrus-cli status names the resource and the heaviest clients."
+      - alert: WalrusShortOfMemory
+        expr: walrus_findings{kind=~"memory_too_small|memory_nearly_full|pool_nearly_full"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.kind }}."
+          description: "walrus-cli status has the figures, and the node's page in the console shows each pool."
       - alert: WalrusUnderReplicated
         expr: max by (job) (walrus_partitions_short_of_copies) > 0
         for: 10m

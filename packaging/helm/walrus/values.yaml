@@ -15,7 +15,7 @@ storage:                   # a later change takes the steps of docs/operating/ku
   wal:                     # a second volume, for the write-ahead logs
     size: ""               # 1Gi for each shard, or more
     className: ""
-resources:
+resources:                 # a node stays within the limit of its memory, or else within the request
   requests: {cpu: "2", memory: 1Gi}
 shards: 1                  # half of the cores that it requests
 

@@ -25,6 +25,11 @@
 {{- end }}
 {{- with .Values }}
 - {name: WALRUS_SHARDS, value: {{ quote .shards }}}
+{{- if or ((.resources).limits).memory ((.resources).requests).memory }}
+- name: WALRUS_MEMORY_BYTES
+  valueFrom:
+    resourceFieldRef: {containerName: walrusd, resource: {{ if (.resources.limits).memory }}limits{{ else }}requests{{ end }}.memory}
+{{- end }}
 {{- if (.storage.wal).size }}
 - {name: WALRUS_WAL_DIR, value: /var/lib/walrus-wal}
 {{- end }}
