@@ -6,6 +6,7 @@
 # nodes. `kafka`, `groups` and `start` print walrusd beside Apache Kafka. `compare` (other systems and the machine's limits), `curves` (growth of
 # cost) and `flame` (processor time of a node) write plots into build/plots/. So does `partitions` (restarts with many of them).
 # `state` prints what large metadata costs, and `year` checks that nodes level off under churn. `overload` plots goodput against load.
+# `memory` puts nodes with little memory under many loads at once.
 #
 # With --package as the first argument, walrusd is compiled as in the packages. That preset has no load generators.
 
@@ -83,14 +84,19 @@ bench_cluster() {
     --programs "$(bench_program walrusd)" "$(bench_program walrus-cli)" "$(bench_program walrus-bench)"
 }
 
-bench_overload() {
+# run_on_network <preset> <script in tests/> [arguments…]: for nodes in network namespaces.
+run_on_network() {
   ensure_deps test links
   local each programs=(walrusd walrus-cli walrus-bench emulated-volume) paths=()
-  bench_build "${programs[@]}"
-  for each in "${programs[@]}"; do paths+=("$(bench_program "$each")"); done
-  PYTHONPATH="$ROOT/tools/dev:$ROOT/tests/links:$ROOT/tests/harness:$ROOT/tests/differential" \
-    /usr/bin/python3 -B "$ROOT/tests/overload/benchmark.py" "$@" --directory "$BUILD_ROOT" --programs "${paths[@]}"
+  if [ "$1" = dev ]; then build dev "${programs[@]}"; else bench_build "${programs[@]}"; fi
+  for each in "${programs[@]}"; do
+    if [ "$1" = dev ]; then paths+=("$(program dev "$each")"); else paths+=("$(bench_program "$each")"); fi
+  done
+  PYTHONPATH="$ROOT/tools/dev:$ROOT/tests/links:$ROOT/tests/harness:$ROOT/tests/differential:$ROOT/tests/overload" \
+    /usr/bin/python3 -B "$ROOT/tests/$2" "${@:3}" --directory "$BUILD_ROOT" --programs "${paths[@]}"
 }
+bench_overload() { run_on_network release overload/benchmark.py "$@"; }
+bench_memory() { run_on_network release memory/limited/run.py "$@"; }
 
 # bench_script <name> [arguments…]
 bench_script() {
@@ -124,7 +130,7 @@ dev_bench() {
       bench_budget "$@"
       return
       ;;
-    cluster | overload)
+    cluster | memory | overload)
       "bench_$1" "${@:2}"
       return
       ;;

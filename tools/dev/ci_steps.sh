@@ -22,6 +22,7 @@ full    seeds        simulated clusters, which must reach every probe
 full    new-seeds    simulated clusters with seeds that are new in each run
 full    chaos        real nodes under real faults
 full    links        real clients, which must be served while links are broken
+full    memory       real nodes of 256 MiB under many loads at once
 full    asan         ASan and UBSan
 full    tsan         TSan where threads meet, with a mirror and a backup
 full    tsan-cluster TSan in a cluster under load and faults"
@@ -102,6 +103,13 @@ ci_step_new_seeds() {
 
 ci_step_chaos() { "$ROOT/dev" chaos; }
 ci_step_links() { "$ROOT/dev" chaos --links --sample; }
+
+ci_step_memory() {
+  [ -w /sys/fs/cgroup/memory ] || { say "SKIPPED: this needs root and cgroups of version 1"; return; }
+  # shellcheck source=/dev/null
+  source "$ROOT/tools/dev/bench.sh"
+  run_on_network dev memory/limited/run.py --mebibytes 256 --seconds 20
+}
 
 # ci_sanitized <preset> <command…>: TSan writes its reports to files, so that none is lost with the log of a node that
 # a test has killed.
