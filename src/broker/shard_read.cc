@@ -160,10 +160,10 @@ void ShardRead::read(std::uint32_t index, const metadata::PartitionPtr& partitio
   const std::size_t bytes = std::min(fetch.max_bytes, bytes_left());
   ++in_flight_.reads;
   in_flight_.read_bytes += bytes;
-  if (bounds_.counted_in != nullptr) bounds_.counted_in->begin();
-  auto done = [self = shared_from_this(), index, partition, from = fetch.from, bytes](Result<leader::TailRead> read) {
+  auto done = [self = shared_from_this(), index, partition, from = fetch.from, bytes,
+               counted = io::FetchReads::Read(bounds_.counted_in)](Result<leader::TailRead> read) mutable {
     --self->in_flight_.reads;
-    if (self->bounds_.counted_in != nullptr) self->bounds_.counted_in->end();
+    counted.end();
     self->in_flight_.read_bytes -= bytes;
     self->on_read(index, *partition, from, read);
     self->run();

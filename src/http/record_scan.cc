@@ -64,8 +64,9 @@ io::Flow<Status> RecordScan::run(Visit visit, io::Duration wait) {
 }
 
 io::Flow<Status> RecordScan::refill(Run& run, io::Duration wait) {
-  if (run.all_bytes >= exchange_.context.max_scan_bytes)
+  if (run.all_bytes >= exchange_.context.max_scan_bytes) {
     co_return fail(ErrorCode::kOverloaded, "too many reads at a time");
+  }
   WALRUS_CO_TRY(exchange_.channel.check_memory());
   std::vector<std::size_t> indexes;
   std::vector<Reader::PartitionRead> reads;
@@ -154,8 +155,9 @@ Status RecordScan::advance(Run& run, std::size_t index, bool may_decompress) {
 Result<bool> RecordScan::decompress(Run& run, std::size_t index) {
   if (run.open_batches > 0 && run.bytes >= max_run_bytes()) return false;
   const Status advanced = advance(run, index, true);
-  if (!advanced && (run.open_batches == 0 || advanced.error().code != ErrorCode::kOverloaded))
+  if (!advanced && (run.open_batches == 0 || advanced.error().code != ErrorCode::kOverloaded)) {
     return fail(advanced.error());
+  }
   return advanced.has_value();
 }
 

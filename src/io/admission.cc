@@ -69,8 +69,7 @@ void Admission::Sender::finish(std::uint64_t bytes, Duration latency) {
   const std::uint64_t done = remove(bytes);
   admission.done_bytes_ += bytes;
   if (done == 0) return;
-  if (is_delayed_) [[unlikely]]
-    is_delayed_ = latency > kDelayedFactor * admission.window_.target();
+  if (is_delayed_) is_delayed_ = latency > kDelayedFactor * admission.window_.target();
   admission.latency_ = latency;
   admission.window_.on_done(done, admission.in_flight_ + done, admission.latency_);
   if (admission.window_.bytes() != DelayWindow::kFirstBytes && !admission.window_watch_.armed()) {

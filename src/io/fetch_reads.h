@@ -5,15 +5,34 @@
 
 #include <atomic>
 #include <cstddef>
+#include <memory>
+#include <utility>
 
 namespace walrus::io {
 
-class FetchReads {
+class FetchReads : public std::enable_shared_from_this<FetchReads> {
  public:
+  /// Counts as a read until it is ended or destroyed, since the callback of a read may be dropped.
+  class Read {
+   public:
+    /// `reads` may be null.
+    explicit Read(FetchReads* reads) : reads_(reads != nullptr ? reads->shared_from_this() : nullptr) {
+      if (reads_) reads_->in_flight_.fetch_add(1, std::memory_order_relaxed);
+    }
+    Read(Read&&) = default;
+    Read& operator=(Read&&) = delete;
+    ~Read() { end(); }
+
+    void end() {
+      if (reads_) std::exchange(reads_, nullptr)->in_flight_.fetch_sub(1, std::memory_order_relaxed);
+    }
+
+   private:
+    std::shared_ptr<FetchReads> reads_;
+  };
+
   explicit FetchReads(std::size_t max_in_flight) : max_in_flight_(max_in_flight) {}
 
-  void begin() { in_flight_.fetch_add(1, std::memory_order_relaxed); }
-  void end() { in_flight_.fetch_sub(1, std::memory_order_relaxed); }
   /// No fetch should get budget now.
   bool is_full() const { return in_flight_.load(std::memory_order_relaxed) >= max_in_flight_; }
   /// Otherwise a fetch that has waited returns no records, and the client's next one reserves budget as usual.
