@@ -59,8 +59,9 @@ void check_memory(const NodeFacts& node, Findings& findings) {
   for (const MemoryFacts::Pool& pool : memory.pools) {
     const auto* const known = std::ranges::find(kMemoryPools, pool.name, &MemoryPool::name);
     if (known == kMemoryPools.end() || !known->refuses ||
-        100 * pool.used_bytes <= kPoolWarningPercent * pool.limit_bytes)
+        100 * pool.used_bytes <= kPoolWarningPercent * pool.limit_bytes) {
       continue;
+    }
     findings.push_back(
         {kind("pool_nearly_full"),
          fmt::format("node {} has over {} % of the {} that it can hold", node.id, kPoolWarningPercent, pool.name),

@@ -86,11 +86,13 @@ void OverloadWatch::report(Problems& problems) const {
   const double fullest = std::max({full_.processor, full_.disk, full_.network, full_.memory, kFullShare});
   Problem problem = overload_of("other nodes", "look at those nodes' disks, processors and links", fullest);
   if (fullest == full_.memory) problem = overload_of("its memory", "raise --memory-bytes", fullest);
-  if (fullest == full_.network)
+  if (fullest == full_.network) {
     problem = overload_of("its links to other nodes", "give the nodes more bandwidth", fullest);
+  }
   if (fullest == full_.disk) problem = overload_of("its disk", "give the nodes faster disks", fullest);
-  if (fullest == full_.processor)
+  if (fullest == full_.processor) {
     problem = overload_of("its processors", "give the nodes more cores, or send larger batches", fullest);
+  }
   problems.add(problem);
 }
 

@@ -55,8 +55,9 @@ bool LargeFrameReservation::reserve(std::size_t whole, bool awaits_replies) {
 bool LargeFrameReservation::on_granted(std::size_t bytes) {
   waiting_ = false;
   if (session_.closed()) return false;
-  if (budget_ == &group_.large_frames())
+  if (budget_ == &group_.large_frames()) {
     group_.frame_rank() = std::max(group_.frame_rank(), rank_ - static_cast<std::int64_t>(bytes));
+  }
   enter(bytes);
   session_.schedule_turn();  // the turn resumes reading
   return true;

@@ -24,8 +24,9 @@ bool SessionMemory::is_tight() const {
 
 bool SessionMemory::is_within_limits(bool reads) const {
   const std::size_t buffered = session_.buffered_bytes();
-  if (session_.responses().size() >= limits::kMaxPipelinedRequests || buffered >= limits::kMaxPipelinedBytes)
+  if (session_.responses().size() >= limits::kMaxPipelinedRequests || buffered >= limits::kMaxPipelinedBytes) {
     return false;
+  }
   if (is_delayed() && is_tight()) return buffered < limits::kTightClientBytes;
   return buffered < limits::kFairClientBytes ||
          !(group_.exhausted() || (reads && group_.response_budget().exhausted()));
@@ -40,7 +41,10 @@ std::size_t SessionMemory::read_size() const {
 
 std::size_t SessionMemory::max_request_bytes() const { return group_.options().max_request_bytes; }
 
-void SessionMemory::tidy_and_report() { group_.is_tight() ? release_empty_buffers() : report(); }
+void SessionMemory::tidy_and_report() {
+  if (group_.is_tight()) return release_empty_buffers();
+  report();
+}
 
 void SessionMemory::report() {
   if (has_input_ || !input_.empty() || socket_.secured()) return report_all();
