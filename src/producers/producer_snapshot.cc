@@ -60,6 +60,19 @@ bool ProducerSnapshot::follow(const metadata::PartitionInfo& partition) {
   }
 }
 
+bool ProducerSnapshot::undo_cut(const metadata::PartitionInfo& partition) {
+  const metadata::SegmentInfo* const next = partition.segments.find(SegmentId(end.segment.value() + 1));
+  const metadata::SegmentInfo* const own = partition.segments.find(end.segment);
+  if (next == nullptr || (own != nullptr && own->base != end.base)) return false;
+  if (next->base < end.base || next->base >= end.offset) return false;
+  TransactionRanges transactions = std::move(table.transactions());
+  transactions.truncate(next->base);
+  table.truncate(next->base);
+  table.transactions() = std::move(transactions);
+  end = LogPosition::start_of(*next);
+  return follow(partition);
+}
+
 void ProducerSnapshot::forget_finished(const metadata::View& view, const metadata::PartitionInfo& partition,
                                        Offset seen_end) {
   table.transactions().forget_finished(view.transactions().partitions.find(partition.id).get(), seen_end);

@@ -37,6 +37,9 @@ struct ProducerSnapshot {
   /// not in the partition. That stays undecided while `end` is in a segment that the partition has dropped, or does not
   /// have yet.
   bool follow(const metadata::PartitionInfo& partition);
+  /// After follow() has failed: undoes the batches that were cut from the end of its segment. False if that is not why
+  /// it has failed. A producer whose last five batches were all cut is forgotten.
+  bool undo_cut(const metadata::PartitionInfo& partition);
   /// Forgets the ranges of transactions that the view shows as finished. REQUIRES: the view is newer than the batches
   /// before `seen_end`.
   void forget_finished(const metadata::View& view, const metadata::PartitionInfo& partition, Offset seen_end);

@@ -35,6 +35,7 @@ std::optional<ProducerSnapshot> SnapshotFiles::read(const Context& context, cons
                                                     std::optional<Offset> append_at) {
   *this = {};
   std::optional<ProducerSnapshot> latest;
+  std::optional<ProducerSnapshot> after_cut;
   for (std::size_t slot = 0; slot < ends_.size(); ++slot) {
     const auto warn = [&](const Error& error) {
       log::warn("topic {}: its file producers.{} is not used, and will be replaced: {}", partition.name, slot,
@@ -53,9 +54,11 @@ std::optional<ProducerSnapshot> SnapshotFiles::read(const Context& context, cons
       is_bad_[slot] = false;
       ends_[slot] = saved;
       if (!latest || latest->end < snapshot->end) latest = *std::move(snapshot);
+    } else if (partition.segments.first_uncleaned().base > Offset(0) && snapshot->undo_cut(partition)) {
+      after_cut = *std::move(snapshot);
     }
   }
-  return latest;
+  return latest ? std::move(latest) : std::move(after_cut);
 }
 
 io::Flow<Status> SnapshotFiles::write(const Context& context, PartitionId partition, LogPosition end,

@@ -18,7 +18,8 @@ io::Flow<Status> await_durable(const Context& context, PartitionId partition, Lo
 
 class SnapshotFiles {
  public:
-  /// Blocking. The latest saved snapshot that fits the partition, if any. `append_at` is the offset of a batch that
+  /// Blocking. The latest saved snapshot that fits the partition, if any. One with batches that were cut is the last
+  /// resort, and only if the log lacks its first records. `append_at` is the offset of a batch that
   /// has just been appended to the open segment.
   std::optional<ProducerSnapshot> read(const Context& context, const metadata::PartitionInfo& partition,
                                        std::optional<Offset> append_at);

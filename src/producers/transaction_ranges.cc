@@ -12,6 +12,14 @@ void TransactionRanges::note_marker(ProducerId producer, std::uint64_t serial, O
   open_.erase(producer);
 }
 
+void TransactionRanges::truncate(Offset end) {
+  std::erase_if(open_, [end](const auto& entry) { return entry.second >= end; });
+  for (const auto& [key, range] : closed_) {
+    if (range.marker >= end && range.first && *range.first < end) open_[key.first] = *range.first;
+  }
+  std::erase_if(closed_, [end](const auto& entry) { return entry.second.marker >= end; });
+}
+
 std::optional<Offset> TransactionRanges::open(ProducerId producer) const {
   const auto found = open_.find(producer);
   return found == open_.end() ? std::nullopt : std::optional(found->second);

@@ -25,6 +25,9 @@ class TransactionRanges {
   void note_batch(ProducerId producer, Offset first) { open_.try_emplace(producer, first); }
   void note_marker(ProducerId producer, std::uint64_t serial, Offset offset);
 
+  /// Undoes the batches and markers from `end` on.
+  void truncate(Offset end);
+
   /// The producer's first batch since its last marker.
   std::optional<Offset> open(ProducerId producer) const;
   /// Null while the log has no marker of the transaction.

@@ -127,6 +127,34 @@ class LoneReplica : public testing::Test {
   testing_fakes::FakeSegment* open_ = nullptr;
 };
 
+TEST_F(LoneReplica, KeepsItsProducersIfBothFilesHaveABatchThatIsCut) {
+  ASSERT_EQ(write(1), "new");
+  settle();
+  roll();
+  ASSERT_EQ(write(2), "new");
+  trim();
+  settle();
+  ASSERT_TRUE(delete_files());
+  open_->truncate(open_->base(), [](const Status&) {});
+  settle();
+  roll();
+  settle();
+  EXPECT_EQ(write(1), "0");
+  EXPECT_EQ(write(2), "new");
+}
+
+TEST(TransactionRanges, ACutMarkerLeavesItsTransactionOpen) {
+  TransactionRanges ranges;
+  ranges.note_batch(ProducerId(1), Offset(3));
+  ranges.note_marker(ProducerId(1), 1, Offset(5));
+  ranges.note_batch(ProducerId(1), Offset(6));
+  ranges.note_batch(ProducerId(2), Offset(7));
+  ranges.truncate(Offset(5));
+  EXPECT_EQ(ranges.open(ProducerId(1)), Offset(3));
+  EXPECT_FALSE(ranges.open(ProducerId(2)));
+  EXPECT_EQ(ranges.closed_ranges(), 0U);
+}
+
 TEST_F(LoneReplica, RemembersAProducerForADayAlsoOverARestart) {
   ASSERT_EQ(write(1), "new");
   settle();
