@@ -38,13 +38,31 @@ public class Steady {
     }
   }
 
+  /**
+   * With group.protocol=consumer, the client's background thread may learn of a new leader while poll() advances the position. Then poll()
+   * throws, and drops the records that it has collected.
+   */
+  static ConsumerRecords<String, String> poll(KafkaConsumer<String, String> consumer, long[] next) {
+    try {
+      return consumer.poll(Duration.ofMillis(500));
+    } catch (IllegalStateException error) {
+      if (!error.getMessage().startsWith("Cannot set a new position")) throw error;
+      log("error", error);
+      for (var partition : consumer.assignment()) consumer.seek(partition, next[partition.partition()]);
+      return ConsumerRecords.empty();
+    }
+  }
+
   static void read(String group) throws InterruptedException {
     var own = settings("group.id", group, "group.protocol", System.getenv("PROTOCOL"), "auto.offset.reset", "earliest");
     var consumer = new KafkaConsumer<>(own, new StringDeserializer(), new StringDeserializer());
     consumer.subscribe(List.of(TOPIC));
-    for (;; Thread.sleep(200)) {
-      var records = consumer.poll(Duration.ofMillis(500));
-      for (var record : records) log("read", group + "/" + record.partition(), record.value().strip(), record.offset());
+    for (var next = new long[PARTITIONS];; Thread.sleep(200)) {
+      var records = poll(consumer, next);
+      for (var record : records) {
+        log("read", group + "/" + record.partition(), record.value().strip(), record.offset());
+        next[record.partition()] = record.offset() + 1;
+      }
       if (records.isEmpty()) continue;
       try {
         consumer.commitSync();
