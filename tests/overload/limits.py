@@ -1,10 +1,9 @@
 """Gives the nodes of `./dev bench overload` a capacity, for as long as a `with` lasts. Needs root."""
 import contextlib
 import os
-import pathlib
 from collections.abc import Iterator
 
-from bench_servers import Trouble
+from bench_servers import own_cgroup
 from clusters import Cluster
 from network import run
 
@@ -14,17 +13,9 @@ CORES = 0.25
 QUOTA_PERIOD_US = 100_000
 
 
-def own_processor_group() -> pathlib.Path:
-    for line in pathlib.Path("/proc/self/cgroup").read_text(encoding="utf-8").split():
-        _, controllers, path = line.split(":", 2)
-        if "cpu" in controllers.split(","):
-            return pathlib.Path("/sys/fs/cgroup/cpu" + path)
-    raise Trouble("a limit on the processors needs cgroups of version 1")
-
-
 @contextlib.contextmanager
 def limited_processors(cluster: Cluster) -> Iterator[None]:
-    own = own_processor_group()
+    own = own_cgroup("cpu")
     with contextlib.ExitStack() as stack:
         for host, process in cluster.processes.items():
             group = own / f"walrus-overload-{os.getpid()}-{host}"

@@ -25,6 +25,15 @@ class Trouble(Exception):
     """An error that is shown to the user; the run goes on with the next measurement or ends."""
 
 
+def own_cgroup(controller: str) -> pathlib.Path:
+    """The directory of this process's control group of version 1, for a controller such as `cpu` or `memory`."""
+    for line in pathlib.Path("/proc/self/cgroup").read_text(encoding="utf-8").split():
+        _, controllers, path = line.split(":", 2)
+        if controller in controllers.split(","):
+            return pathlib.Path(f"/sys/fs/cgroup/{controller}{path}")
+    raise Trouble(f"a {controller} limit needs cgroups of version 1")
+
+
 def free_ports(count: int) -> list[int]:
     """The latest ones stay bound, so the kernel gives them to nobody else. A server can listen on them by their number."""
     held = [socket.socket() for _ in range(count)]

@@ -4,7 +4,7 @@ import os
 import pathlib
 from collections.abc import Iterator
 
-from bench_servers import Trouble
+from bench_servers import own_cgroup
 from nodes import until
 
 
@@ -33,18 +33,10 @@ class MemoryGroup:
         return self.figures("memory.stat")["rss"]
 
 
-def own_memory_group() -> pathlib.Path:
-    for line in pathlib.Path("/proc/self/cgroup").read_text(encoding="utf-8").split():
-        _, controllers, path = line.split(":", 2)
-        if "memory" in controllers.split(","):
-            return pathlib.Path("/sys/fs/cgroup/memory" + path)
-    raise Trouble("a limit on the memory needs cgroups of version 1")
-
-
 @contextlib.contextmanager
 def memory_group(name: str, limit_bytes: int) -> Iterator[MemoryGroup]:
     """A limit of 0 is none."""
-    group = MemoryGroup(own_memory_group() / f"walrus-memory-{os.getpid()}-{name}")
+    group = MemoryGroup(own_cgroup("memory") / f"walrus-memory-{os.getpid()}-{name}")
     group.path.mkdir()
     try:
         (group.path / "memory.limit_in_bytes").write_text(str(limit_bytes or -1), encoding="utf-8")
