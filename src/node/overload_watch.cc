@@ -84,16 +84,14 @@ void OverloadWatch::report(Problems& problems) const {
   if (parts_.node->lasts(loop_.now())) problems.add_writers(parts_.admission.rates());
   if (!is_in_overload() || *overloaded_at_ - overloaded_since_ < kProblemAfter) return;
   const double fullest = std::max({full_.processor, full_.disk, full_.network, full_.memory, kFullShare});
-  Problem problem = overload_of("other nodes", "look at those nodes' disks, processors and links", fullest);
-  if (fullest == full_.memory) problem = overload_of("its memory", "raise --memory-bytes", fullest);
-  if (fullest == full_.network) {
-    problem = overload_of("its links to other nodes", "give the nodes more bandwidth", fullest);
-  }
-  if (fullest == full_.disk) problem = overload_of("its disk", "give the nodes faster disks", fullest);
-  if (fullest == full_.processor) {
-    problem = overload_of("its processors", "give the nodes more cores, or send larger batches", fullest);
-  }
-  problems.add(problem);
+  const auto add = [&](std::string_view resource, std::string_view remedy) {
+    problems.add(overload_of(resource, remedy, fullest));
+  };
+  if (fullest == full_.processor) return add("its processors", "give the nodes more cores, or send larger batches");
+  if (fullest == full_.disk) return add("its disk", "give the nodes faster disks");
+  if (fullest == full_.network) return add("its links to other nodes", "give the nodes more bandwidth");
+  if (fullest == full_.memory) return add("its memory", "raise --memory-bytes");
+  add("other nodes", "look at those nodes' disks, processors and links");
 }
 
 }  // namespace walrus::node
