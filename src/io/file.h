@@ -81,6 +81,9 @@ class File {
   virtual void async_write_back(std::uint64_t position, std::uint64_t size, Done done) = 0;
   virtual void async_read(std::uint64_t position, char* into, std::size_t size, ReadDone done) = 0;
   virtual void async_sync(Done done) = 0;
+  /// Grows the file by this range, which reads as zeros although nothing is written; durable after a sync. The first
+  /// write of each block then changes the file system's metadata. False, without a callback, if the file cannot do it.
+  virtual bool async_allocate(std::uint64_t /*position*/, std::uint64_t /*size*/, Done /*done*/) { return false; }
 };
 
 /// Held for the life of a process on its data directory.

@@ -34,6 +34,9 @@ std::int64_t attempt(const FileOperation& operation) {
     case FileOperation::Kind::kSyncDirectory:
       result = fsync(operation.file->fd);
       break;
+    case FileOperation::Kind::kAllocate:
+      result = fallocate(operation.file->fd, 0, position, static_cast<off_t>(size));
+      break;
   }
   return result < 0 ? -errno : result;
 }
@@ -66,7 +69,7 @@ void FileOperation::execute() {
 }
 
 void FileOperation::finish() {
-  static constexpr const char* kNames[] = {"read", "write", "sync", "write back", "sync directory"};
+  static constexpr const char* kNames[] = {"read", "write", "sync", "write back", "sync directory", "allocate"};
   Status status;
   if (error != 0) status = fail(system_error(error, kNames[static_cast<int>(kind)], file->path));
   if (auto* read_done = std::get_if<ReadDone>(&done)) {

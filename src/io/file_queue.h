@@ -33,7 +33,7 @@ inline constexpr unsigned kWriteBackFlags =
 
 /// One operation, from the call until its callback.
 struct FileOperation {
-  enum class Kind { kRead, kWrite, kSync, kWriteBack, kSyncDirectory };
+  enum class Kind { kRead, kWrite, kSync, kWriteBack, kSyncDirectory, kAllocate };
 
   Kind kind = Kind::kSync;
   FileHandle* file = nullptr;

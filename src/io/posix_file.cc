@@ -203,6 +203,15 @@ void PosixFile::async_sync(Done done) {
   submit({.kind = FileOperation::Kind::kSync, .file = &handle_, .done = std::move(done)});
 }
 
+bool PosixFile::async_allocate(std::uint64_t position, std::uint64_t size, Done done) {
+  submit({.kind = FileOperation::Kind::kAllocate,
+          .file = &handle_,
+          .position = position,
+          .size = size,
+          .done = std::move(done)});
+  return true;
+}
+
 void PosixFile::async_sync_directory(Done done) {
   submit({.kind = FileOperation::Kind::kSyncDirectory, .file = &handle_, .done = std::move(done)});
 }

@@ -33,6 +33,7 @@ class PosixFile final : public File {
   void async_write_back(std::uint64_t position, std::uint64_t size, Done done) override;
   void async_read(std::uint64_t position, char* into, std::size_t size, ReadDone done) override;
   void async_sync(Done done) override;
+  bool async_allocate(std::uint64_t position, std::uint64_t size, Done done) override;
   /// REQUIRES: the descriptor is that of a directory.
   void async_sync_directory(Done done);
   /// As OpenOptions::no_read_ahead. The kernel is told at the first read, since many files are only written.

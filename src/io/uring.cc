@@ -91,6 +91,9 @@ void Uring::start(FileOperation* operation) {
     case FileOperation::Kind::kSyncDirectory:
       io_uring_prep_fsync(entry, operation->file->fd, 0);
       break;
+    case FileOperation::Kind::kAllocate:
+      io_uring_prep_fallocate(entry, operation->file->fd, 0, position, size);
+      break;
   }
   io_uring_sqe_set_data(entry, operation);
   if (std::exchange(flush_posted_, true)) return;

@@ -20,10 +20,11 @@ inline EngineOptions small_files() {
   return options;
 }
 
-/// Small files, and batches of a few small records bypass the WAL.
+/// Small files, and batches of a few small records bypass the WAL. Its files grow by zeros and by allocation.
 inline EngineOptions small_runs() {
   EngineOptions options = small_files();
   options.wal_bypass_bytes = 400;
+  options.saturated_bypass_bytes = 2 * limits::kDirectAlignment;
   return options;
 }
 

@@ -115,16 +115,30 @@ Result<std::uint64_t> SimFile::size() {
 }
 
 Status SimFile::prewrite(std::uint64_t size) {
+  const std::uint64_t from = state_->inode->visible().size();
+  const Status grown = grow_to(size);
+  disk_.enqueue(state_->inode->visible().size() - from);
+  return grown ? sync() : grown;
+}
+
+Status SimFile::grow_to(std::uint64_t size) {
   WALRUS_TRY(writable());
   const std::uint64_t from = state_->inode->visible().size();
-  if (from < size) {
-    WALRUS_TRY(disk_.begin(Operation::kWrite, path_, from, size - from));
-    disk_.enqueue(size - from);
-    const std::uint64_t max_end = disk_.max_size(*state_->inode, size);
-    if (max_end > from) state_->inode->write_zeros(disk_.tree_.next_sequence(), from, std::min(max_end, size) - from);
-    if (max_end < size) return fail(ErrorCode::kDiskFull, "prewrite " + path_ + ": No space left on device");
-  }
-  return sync();
+  if (from >= size) return {};
+  WALRUS_TRY(disk_.begin(Operation::kWrite, path_, from, size - from));
+  const std::uint64_t max_end = disk_.max_size(*state_->inode, size);
+  if (max_end > from) state_->inode->write_zeros(disk_.tree_.next_sequence(), from, std::min(max_end, size) - from);
+  if (max_end < size) return fail(ErrorCode::kDiskFull, "prewrite " + path_ + ": No space left on device");
+  return {};
+}
+
+bool SimFile::async_allocate(std::uint64_t position, std::uint64_t size, Done done) {
+  WALRUS_ASSERT(loop_ != nullptr);
+  disk_.complete_later(
+      [&loop = *loop_, state = state_, status = grow_to(position + size), done = std::move(done)]() mutable {
+        finish_on(loop, state, [status = std::move(status), done = std::move(done)]() mutable { done(status); });
+      });
+  return true;
 }
 
 void SimFile::finish_on(Loop& loop, const std::shared_ptr<State>& state, Task finish) {

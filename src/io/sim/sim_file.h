@@ -24,6 +24,7 @@ class SimFile final : public File {
   void async_write_back(std::uint64_t position, std::uint64_t size, Done done) override;
   void async_read(std::uint64_t position, char* into, std::size_t size, ReadDone done) override;
   void async_sync(Done done) override;
+  bool async_allocate(std::uint64_t position, std::uint64_t size, Done done) override;
 
  private:
   /// What completions share with the file.
@@ -35,6 +36,7 @@ class SimFile final : public File {
 
   Status usable() const;
   Status writable() const;
+  Status grow_to(std::uint64_t size);
   Status begin_read(std::uint64_t position, std::size_t size);
   /// Does a write as far as faults and space let it; `sequence` is that of the change.
   Status start_write(std::uint64_t position, std::string_view bytes, std::uint64_t& sequence);

@@ -31,6 +31,7 @@ WalFiles::WalFiles(io::Disk& disk, io::Loop& loop, std::string directory, const 
       loop_(loop),
       directory_(std::move(directory)),
       file_bytes_(options.wal_file_bytes),
+      large_group_bytes_(options.saturated_bypass_bytes),
       spare_files_(options.wal_spare_files),
       quiet_delay_(options.wal_quiet_delay),
       direct_sync_(options.sync.always()),
@@ -73,6 +74,7 @@ Result<std::unique_ptr<io::File>> WalFiles::open_file(const std::string& path, i
 
 std::optional<WalFiles::Location> WalFiles::take(std::size_t bytes, std::uint64_t group) {
   WALRUS_ASSERT(bytes % limits::kDirectAlignment == 0 && bytes <= file_bytes_);
+  last_group_bytes_ = bytes;
   if (!make_ready(bytes, group)) {
     work();
     retry_while_wanted();
@@ -296,7 +298,9 @@ WalFiles::SlotPtr WalFiles::make_slot() {
 void WalFiles::extend(const SlotPtr& slot) {
   const std::uint64_t target = slot == current_ ? current_target() : spare_target();
   std::uint64_t bytes = std::min<std::uint64_t>(round_up(target - slot->prewritten), sizeof zeros);
-  if (wanted_ == 0 && available_bytes() >= limits::kWalPrewriteAheadBytes / 2) {
+  // With a weaker policy the WAL's own syncs must be the first to see a file's errors.
+  const bool allocates = direct_sync_ && zeros_cost_more();
+  if (!allocates && wanted_ == 0 && available_bytes() >= limits::kWalPrewriteAheadBytes / 2) {
     bytes = std::min(bytes, kGentleStepBytes);
   }
   // On a nearly full volume the WAL grows only by what a waiting group needs, or to test whether there is space again.
@@ -307,6 +311,25 @@ void WalFiles::extend(const SlotPtr& slot) {
     if (bytes == 0) return;
   }
   extending_ = true;
+  if (!(allocates && allocate(slot, bytes))) write_zeros(slot, bytes);
+}
+
+/// Zeros take as much of the disk's bandwidth as the groups that follow, and save each group a commit of the journal.
+bool WalFiles::zeros_cost_more() const {
+  return last_group_bytes_ >= large_group_bytes_ || (scheduler_ && scheduler_->is_saturated(loop_.turn_time()));
+}
+
+/// If the allocation fails, the zeros either succeed or give the error: not every file system can allocate.
+bool WalFiles::allocate(const SlotPtr& slot, std::uint64_t bytes) {
+  return slot->file->async_allocate(slot->prewritten, bytes, guard_.wrap([this, slot, bytes](const Status& allocated) {
+    if (!allocated) return write_zeros(slot, bytes);
+    if (scheduler_) scheduler_->charge(io::DiskClass::kWal, io::DiskOperation::kSync, {.operations = 1});
+    slot->file->async_sync(
+        guard_.wrap([this, slot, bytes](Status synced) { extended(slot, bytes, std::move(synced)); }));
+  }));
+}
+
+void WalFiles::write_zeros(const SlotPtr& slot, std::uint64_t bytes) {
   if (scheduler_) scheduler_->charge(io::DiskClass::kWal, io::DiskOperation::kWrite, io::DiskCost::of_transfer(bytes));
   slot->file->async_write(
       slot->prewritten, std::string_view(zeros, bytes),

@@ -2,7 +2,8 @@
 //
 // Zeros are written first because a synced write into space that was written before costs the disk half as much as one
 // that grows a file. They are written in the background, one step at a time, and only as far ahead as the WAL's own
-// speed asks for: an idle WAL has one chunk of them, and no timer runs.
+// speed asks for: an idle WAL has one chunk of them, and no timer runs. While groups are large, or the
+// disk's bandwidth is used up, the space is only allocated; it reads as zeros all the same.
 //
 // Happy path: take() returns the location of the next group. When the current file is full the WAL continues in a spare
 // one. release_below() says which files are not needed any more. Once a durable group says so too (announced()), they
@@ -111,7 +112,7 @@ class WalFiles {
     std::uint64_t number = 0;
     std::uint64_t first_group = 0;
     std::uint64_t position = 0;    ///< of the next group
-    std::uint64_t prewritten = 0;  ///< up to here zeros or groups were written: <= limit
+    std::uint64_t prewritten = 0;  ///< up to here the file has zeros or groups, durably: <= limit
     std::uint64_t limit = 0;       ///< no group passes it
     bool abandoned = false;        ///< deleted instead of reused
     bool replaced = false;         ///< by replace_all()
@@ -127,6 +128,9 @@ class WalFiles {
   bool worth_extending(const Slot& slot, std::uint64_t target) const;
   SlotPtr make_slot();
   void extend(const SlotPtr& slot);
+  bool zeros_cost_more() const;
+  bool allocate(const SlotPtr& slot, std::uint64_t bytes);
+  void write_zeros(const SlotPtr& slot, std::uint64_t bytes);
   void extended(const SlotPtr& slot, std::uint64_t bytes, Status status);
   void block(Error error);
   void retry_while_wanted();
@@ -139,6 +143,7 @@ class WalFiles {
   io::Loop& loop_;
   const std::string directory_;
   const std::uint64_t file_bytes_;
+  const std::uint64_t large_group_bytes_;  // a write of this size is worth a commit of the file system's journal
   const std::size_t spare_files_;
   const io::Duration quiet_delay_;
   const bool direct_sync_;
@@ -153,9 +158,10 @@ class WalFiles {
   std::deque<SlotPtr> spare_;    // for later use; the files with the most prewritten space first
   std::uint64_t next_number_ = 1;
   std::uint64_t next_slot_ = 1;
+  std::uint64_t last_group_bytes_ = 0;
   std::uint64_t wanted_ = 0;      // size of the group that take() had no space for; 0 when there is none
   bool wanted_in_spare_ = false;  // that group does not fit into the current file
-  bool extending_ = false;        // a write of zeros is in flight
+  bool extending_ = false;        // a write of zeros or an allocation is in flight
   std::optional<Error> blocked_;  // why the last attempt to make space has failed
   unsigned disk_errors_ = 0;      // attempts in a row that have failed with kIo
   io::TimePoint next_attempt_{};  // no attempt before this time

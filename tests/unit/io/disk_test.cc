@@ -332,6 +332,16 @@ TEST_P(DiskTest, WriteBackAndTheSyncOfADirectoryEndOnTheLoop) {
   EXPECT_EQ(content("f"), "dirty");
 }
 
+TEST_P(DiskTest, AnAllocatedRangeReadsAsZeros) {
+  auto file = open("f", {.mode = Mode::kCreate});
+  ASSERT_TRUE(file->write(0, "data"));
+  std::optional<Status> result;
+  on_loop([&] { EXPECT_TRUE(file->async_allocate(4, kBlock, [&](Status status) { result = std::move(status); })); });
+  ASSERT_TRUE(run_until([&] { return result.has_value(); }));
+  EXPECT_TRUE(*result);
+  EXPECT_EQ(content("f"), "data" + std::string(kBlock, '\0'));
+}
+
 TEST_P(DiskTest, AWriteMayStartTheNextFromItsCallback) {
   auto file = open("f", {.mode = Mode::kCreate, .direct_sync = true});
   AlignedMemory block(kBlock, 'z');

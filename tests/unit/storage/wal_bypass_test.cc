@@ -50,6 +50,26 @@ TEST(WalBypass, BulkIsWrittenOnceWithTheDefaultOptions) {
   EXPECT_EQ(store.segment().end(), Offset(60));
 }
 
+TEST(WalBypass, LargeGroupsOfSmallBatchesAreWrittenTwiceAndWithoutZerosBeforeThem) {
+  constexpr std::uint64_t kBytesPerSecond = 10'000'000;
+  SimStore store(1, EngineOptions());
+  ASSERT_TRUE(store.open());
+  store.finish_writes();
+  store.disk->set_bandwidth(kBytesPerSecond);
+  const io::TimePoint began = store.world.now();
+  for (std::size_t i = 0; i < 10'000; ++i) {
+    ASSERT_TRUE(append(store.segment(), {filler(i)}));
+    if (i % 100 == 99) ASSERT_TRUE(store.wait_durable(store.segment()));
+  }
+  const double transferred = std::chrono::duration<double>(store.world.now() - began).count() * kBytesPerSecond;
+  EXPECT_LT(transferred, 2.2 * static_cast<double>(store.segment().bytes()));
+
+  store.crash(io::CrashModel::kLoseUnsynced);
+  ASSERT_TRUE(store.open());
+  EXPECT_EQ(store.report.damage, Strings{});
+  EXPECT_EQ(store.segment().end(), Offset(10'000));
+}
+
 TEST(WalBypass, ACopyOfSmallBatchesIsWrittenOnceAndHeldToTheDisksPace) {
   SimStore store(1, EngineOptions());
   ASSERT_TRUE(store.open());
