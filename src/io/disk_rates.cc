@@ -20,6 +20,9 @@ constexpr Duration kThroughputSample = std::chrono::milliseconds(200);
 constexpr Duration kPeakPeriod = std::chrono::minutes(5);
 /// With smaller requests a volume runs out of operations before it runs out of bandwidth.
 constexpr std::uint64_t kLargeRequestBytes = 24 << 10;
+/// Records that are written once have syncs of their own, so the requests of a saturated disk become smaller. At a
+/// third of a volume's operations that does not matter.
+constexpr double kFewOperationsPerSecond = 1'000;
 /// Writing each record once in place of twice gains nothing if the disk's throughput falls by half. The first sample
 /// is a little too high, by the credit for bursts.
 constexpr std::uint64_t kCollapsedPercent = 48;
@@ -53,7 +56,7 @@ TimePoint StatedRates::next_turn() const {
   return std::min(std::max(bytes_paid_at_, operations_paid_at_), starves_at_);
 }
 
-void Throughput::observe(DiskCost total, bool writers_queue, TimePoint now) {
+void Throughput::observe(DiskCost total, bool writers_queue, bool was_saturated, TimePoint now) {
   queueing_majority_ += writers_queue ? 1 : -1;
   if (now - sample_began_ < kThroughputSample) return;
   if (now - period_began_ >= kPeakPeriod) {
@@ -62,20 +65,34 @@ void Throughput::observe(DiskCost total, bool writers_queue, TimePoint now) {
     period_began_ = now;
   }
   const double seconds = std::chrono::duration<double>(now - sample_began_).count();
+  total.bytes = std::max(total.bytes, before_sample_.bytes);  // the WAL counts without the scheduler's lock
   const std::uint64_t bytes = total.bytes - before_sample_.bytes;
   bytes_per_second_ = static_cast<std::uint64_t>(static_cast<double>(bytes) / seconds);
   peak_of_period_ = std::max(peak_of_period_, bytes_per_second_);
-  const bool has_large_requests = bytes >= kLargeRequestBytes * (total.operations - before_sample_.operations);
+  saturated_peak_ = std::max(was_saturated ? saturated_peak_ : 0, bytes_per_second_);
+  const std::uint64_t operations = total.operations - before_sample_.operations;
+  const bool has_spare_operations =
+      was_saturated && static_cast<double>(operations) < kFewOperationsPerSecond * seconds;
+  const bool lacks_bandwidth = bytes >= kLargeRequestBytes * operations || has_spare_operations;
   const bool had_pause = now - sample_began_ >= 2 * kThroughputSample;
-  judge_saturation(queueing_majority_ > 0 && has_large_requests && !had_pause, now);
+  judge_saturation(queueing_majority_ > 0 && lacks_bandwidth && !had_pause, now);
   sample_began_ = now;
   before_sample_ = total;
   queueing_majority_ = 0;
+  idle_ = {};
+}
+
+void Throughput::on_idle(TimePoint from, TimePoint to) {
+  idle_ += std::max(to - std::max(from, sample_began_), Duration(0));
 }
 
 void Throughput::judge_saturation(bool has_queue, TimePoint now) {
   if (!is_saturated_) rate_at_saturation_ = bytes_per_second_;
-  const bool is_low = has_queue && bytes_per_second_ < rate_at_saturation_ / 100 * kCollapsedPercent;
+  // While writers wait for another replica the disk is idle, which is no collapse.
+  const Duration passed = now - sample_began_;
+  const auto busy_percent = static_cast<std::uint64_t>(100 * std::max(passed - idle_, Duration(0)) / passed);
+  const bool is_low =
+      has_queue && bytes_per_second_ < rate_at_saturation_ / 100 * kCollapsedPercent / 100 * busy_percent;
   if (std::exchange(was_low_, is_low) && is_low) unsaturated_until_ = now + kPauseAfterCollapse;
   is_saturated_ = has_queue && !has_collapsed(now);
 }

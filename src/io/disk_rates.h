@@ -38,8 +38,9 @@ class StatedRates {
 class Throughput {
  public:
   /// `total` is the cost of all that the disk has done so far. `writers_queue`: the writers have more in flight than
-  /// it serves at once.
-  void observe(DiskCost total, bool writers_queue, TimePoint now);
+  /// it serves at once. `was_saturated`: in the last seconds.
+  void observe(DiskCost total, bool writers_queue, bool was_saturated, TimePoint now);
+  void on_idle(TimePoint from, TimePoint to);
 
   /// Of the last sample.
   std::uint64_t bytes_per_second() const { return bytes_per_second_; }
@@ -47,6 +48,8 @@ class Throughput {
   /// collapsed since then: what the store does about saturation has cost more than it saves.
   bool is_saturated() const { return is_saturated_; }
   bool has_collapsed(TimePoint now) const { return now < unsaturated_until_; }
+  /// The highest rate since the disk became saturated.
+  std::uint64_t saturated_peak() const { return saturated_peak_; }
   /// The highest rate of the last few minutes.
   std::uint64_t peak_bytes_per_second() const;
 
@@ -55,8 +58,10 @@ class Throughput {
 
   TimePoint sample_began_{};
   DiskCost before_sample_;
+  Duration idle_{0};                    // in this sample
   std::int64_t queueing_majority_ = 0;  // the sample's observations with `writers_queue`, minus the others
   std::uint64_t bytes_per_second_ = 0;
+  std::uint64_t saturated_peak_ = 0;
   bool is_saturated_ = false;
   bool was_low_ = false;  // the last sample was far below rate_at_saturation_
   std::uint64_t rate_at_saturation_ = 0;

@@ -18,6 +18,8 @@ constexpr int kScrubRestFactor = 7;
 constexpr Duration kMaxScrubRest = std::chrono::milliseconds(100);
 
 constexpr std::uint64_t kFastBytesPerSecond = 250'000'000;
+/// A disk that is saturated below this rate is not fast any more, as a volume whose credit for bursts is used up.
+constexpr std::uint64_t kSlowBytesPerSecond = kFastBytesPerSecond / 4;
 /// No volume behind a network transfers a piece this fast.
 constexpr Duration kFastLatency = std::chrono::microseconds(500);
 /// Nor does it complete a write of any size this fast.
@@ -31,10 +33,13 @@ constexpr Duration kSaturationLasts = std::chrono::seconds(2);
 /// With less in flight to the WAL, as from one producer of a few partitions, runs would leave the disk idle between
 /// their syncs.
 constexpr std::uint64_t kPiecesToSaturate = 9;
-/// Fewer are enough if they take the disk 20 ms, which is long against a sync. On such a disk admission allows no more.
-constexpr std::uint64_t kSaturatingQueuesPerSecond = 50;
+/// Fewer are enough if they take the disk this time, which is long against a sync. On such a disk admission allows no
+/// more.
+constexpr Duration kSaturatingQueue = std::chrono::milliseconds(20);
 /// What the writers must keep in flight afterwards. It is less, since batches that gather are not in flight.
 constexpr std::uint64_t kPiecesOfSaturation = 3;
+/// Again, less is enough if it takes the disk this time.
+constexpr Duration kLastingQueue = std::chrono::milliseconds(5);
 /// A write during which the disk has transferred this much was slow because of a queue.
 constexpr double kBytesOfQueue = 1'000'000;
 constexpr Duration kWindowRestartsAfter = std::chrono::milliseconds(200);
@@ -60,6 +65,7 @@ std::uint64_t DiskScheduler::weight_of(DiskCost cost) const {
 
 bool DiskScheduler::ask(Client& client, const Piece& piece, TimePoint now) {
   const std::lock_guard lock(mutex_);
+  if (const auto since = std::exchange(idle_since_, std::nullopt)) throughput_.on_idle(*since, now);
   if (piece.urgent) {
     add_in_flight(client, piece);
     return true;
@@ -92,6 +98,7 @@ void DiskScheduler::finish(Client& client, const Piece& piece, const std::option
   (piece.urgent ? urgent_weight_ : scheduled_weight_) -= weight_of(piece.cost);
   (piece.urgent ? client.urgent_weight_ : client.scheduled_weight_) -= weight_of(piece.cost);
   dispatch(now);
+  if (urgent_weight_ + scheduled_weight_ == 0) idle_since_ = now;
 }
 
 void DiskScheduler::on_alarm(TimePoint now) {
@@ -196,19 +203,29 @@ std::uint64_t DiskScheduler::window_bytes() const {
   return std::max(window_.bytes(), is_fast() ? 2 * kFastPieceFactor * options_.piece_bytes : 0);
 }
 
+bool DiskScheduler::writers_queue(TimePoint now) const {
+  const auto bytes_in = [](Duration time, std::uint64_t rate) { return rate / (std::chrono::seconds(1) / time); };
+  const std::uint64_t least = options_.piece_bytes / 2;
+  const std::uint64_t usual = kPiecesOfSaturation * options_.piece_bytes;
+  if (is_saturated(now)) {
+    return writers_weight() >= std::clamp(bytes_in(kLastingQueue, throughput_.saturated_peak()), least, usual);
+  }
+  if (wal_latency_.load(std::memory_order_relaxed) >= kSaturatingQueue && writers_weight() >= least) return true;
+  return wal_bytes_ >= std::clamp(bytes_in(kSaturatingQueue, throughput_.bytes_per_second()), usual,
+                                  kPiecesToSaturate * options_.piece_bytes);
+}
+
 void DiskScheduler::learn(const std::optional<DiskProbe>& probe, TimePoint now) {
   if (probe) {
     window_.on_probe(*probe, std::exchange(window_was_full_, false));
     fit_pieces_to_window();
   }
   DiskCost done = total_cost();
-  done.bytes -= bytes_in_flight_;
-  const std::uint64_t to_stay = kPiecesOfSaturation * options_.piece_bytes;
-  const std::uint64_t to_saturate = std::clamp(throughput_.bytes_per_second() / kSaturatingQueuesPerSecond, to_stay,
-                                               kPiecesToSaturate * options_.piece_bytes);
-  const bool writers_queue = is_saturated(now) ? writers_weight() >= to_stay : wal_bytes_ >= to_saturate;
-  throughput_.observe(done, writers_queue, now);
+  done.bytes -= std::min(bytes_in_flight_ + wal_bytes_.load(std::memory_order_relaxed), done.bytes);
+  throughput_.observe(done, writers_queue(now), is_saturated(now), now);
   if (throughput_.is_saturated()) saturated_until_ = now + kSaturationLasts;
+  const bool is_full_at_low_rate = throughput_.is_saturated() && throughput_.bytes_per_second() < kSlowBytesPerSecond;
+  if (is_full_at_low_rate && options_.bytes_per_second == 0) fast_for_ = Duration(0);
   if (throughput_.has_collapsed(now)) saturated_until_ = now;
   const bool responds_fast = probe && probe->bytes >= options_.piece_bytes && !throughput_.is_saturated() &&
                              std::max(probe->latency, window_.unloaded_latency(probe->operation)) < kFastLatency;
@@ -228,6 +245,11 @@ void DiskScheduler::judge_speed(bool seems_fast, TimePoint now) {
 void DiskScheduler::on_wal_latency(Duration latency, TimePoint now) {
   wal_pacer_.on_latency(latency);
   judge_speed(latency < kFastWalLatency && !is_saturated(now), now);
+  wal_latency_.store(latency, std::memory_order_relaxed);
+  if (latency < kSaturatingQueue) return;
+  // Behind such writes, few other requests end.
+  const std::lock_guard lock(mutex_);
+  learn(std::nullopt, now);
 }
 
 void DiskScheduler::charge(DiskClass disk_class, DiskOperation operation, DiskCost cost) {

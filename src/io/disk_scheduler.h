@@ -66,7 +66,7 @@ class DiskScheduler {
   /// Forgets the client's pieces, waiting or in flight. The client gets no more calls.
   void leave(Client& client, TimePoint now);
 
-  // For the write-ahead log and Raft, which do their own I/O. These take no lock.
+  // For the write-ahead log and Raft, which do their own I/O. These take no lock, except after a slow write.
   void charge(DiskClass disk_class, DiskOperation operation, DiskCost cost);
   void on_wal_write(std::uint64_t bytes);
   void on_wal_write_ended(std::uint64_t bytes) { wal_bytes_.fetch_sub(bytes, std::memory_order_relaxed); }
@@ -114,6 +114,7 @@ class DiskScheduler {
   void set_alarm(TimePoint now);
   void fit_pieces_to_window();
   std::uint64_t window_bytes() const;
+  bool writers_queue(TimePoint now) const;
   void learn(const std::optional<DiskProbe>& probe, TimePoint now);
   void judge_speed(bool seems_fast, TimePoint now);
   DiskCost total_cost() const;
@@ -123,7 +124,8 @@ class DiskScheduler {
   std::array<Counters, kDiskClasses> counters_;
   std::atomic<std::uint64_t> wal_bytes_{0};  // in flight
   std::atomic<std::uint64_t> piece_bytes_;
-  std::atomic<Duration> fast_for_{};  // how much longer the disk may be in use without a sign of speed
+  std::atomic<Duration> fast_for_{};     // how much longer the disk may be in use without a sign of speed
+  std::atomic<Duration> wal_latency_{};  // of the last write
   std::atomic<TimePoint> used_at_{};
   std::atomic<TimePoint> saturated_until_{};
   WalPacer wal_pacer_{options_.operations_per_second};
@@ -134,7 +136,8 @@ class DiskScheduler {
   std::uint64_t scheduled_weight_ = 0;  // in flight
   std::uint64_t urgent_weight_ = 0;     // in flight
   std::uint64_t bytes_in_flight_ = 0;
-  TimePoint asked_at_{};  // of the last piece that was not urgent
+  TimePoint asked_at_{};                 // of the last piece that was not urgent
+  std::optional<TimePoint> idle_since_;  // while no piece is in flight
   DiskWindow window_;
   bool window_was_full_ = false;  // since the last probe
   StatedRates stated_;

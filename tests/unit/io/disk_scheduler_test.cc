@@ -148,6 +148,37 @@ TEST_F(DiskLoads, SaturationIsDroppedForAWhileWhenTheThroughputCollapses) {
   EXPECT_TRUE(scheduler_->is_saturated(world_.now()));
 }
 
+TEST_F(DiskLoads, ADiskThatIsSaturatedAtALowRateIsNotFastAnyMore) {
+  volume_.set_limits(kNvme);
+  measure();
+  ASSERT_TRUE(scheduler_->is_fast());
+  volume_.set_limits({.bytes_per_second = 10'000'000});
+  flood_wal();
+  world_.run_for(1s);
+  EXPECT_TRUE(scheduler_->is_saturated(world_.now()));
+  EXPECT_FALSE(scheduler_->is_fast());
+}
+
+TEST_F(DiskLoads, FewWritesSaturateASlowDiskAndItsPausesAreNoCollapse) {
+  volume_.set_limits({.bytes_per_second = 10'000'000});
+  DiskQueue& queue = add_shard();
+  for (int write = 0; write < 30; ++write) {
+    bool done = false;
+    write_to_wal(256 * limits::kKiB, [&done] { done = true; });
+    world_.run_until([&done] { return done; }, 1s);
+  }
+  ASSERT_TRUE(scheduler_->is_saturated(world_.now()));
+  queue.set_urgent_flush_bytes(limits::kMiB);  // writers wait for these, as for runs
+  for (int burst = 0; burst < 50; ++burst) {   // busy for a quarter of the time
+    queue.write(DiskClass::kFlush, *file_, 0, std::string_view(memory_).substr(0, 256 * limits::kKiB),
+                [](const Status&) {});
+    world_.run_for(100ms);
+    ASSERT_TRUE(scheduler_->is_saturated(world_.now())) << burst;
+  }
+  world_.run_for(3s);
+  EXPECT_FALSE(scheduler_->is_saturated(world_.now()));
+}
+
 TEST_F(DiskLoads, TheScrubLeavesAnIdleVolumeMostlyIdle) {
   for (int shard = 0; shard < 8; ++shard) keep_writing(add_shard(), DiskClass::kScrub);
   EXPECT_NEAR(measure().of(DiskClass::kScrub), kGp3BytesPerSecond / 8, kGp3BytesPerSecond / 32);
