@@ -22,6 +22,8 @@ class DiskPace {
   bool moved(Offset high_watermark, Offset durable, io::TimePoint now);
   /// When the disk was last found slow, it had taken less than half as many records as the quorum since it became so.
   bool falls_behind() const { return falls_behind_; }
+  /// The slow appends that led to that finding took so long that overload does not explain them.
+  bool is_far_slower() const;
   /// The longest append of the slow ones that led to that finding.
   io::Duration slow_latency() const { return slow_latency_; }
   /// The quorum has the followed append, and the leader's disk has lacked it for this long.
@@ -40,6 +42,8 @@ class DiskPace {
   unsigned slow_appends_ = 0;  // halved by each append that is not slow: followers have bad moments, too
   io::TimePoint slow_since_{};
   io::Duration slow_latency_{0};
+  io::Duration own_time_{0};  // these two are sums over the appends since slow_since_
+  io::Duration quorum_time_{0};
   bool falls_behind_ = false;
 };
 

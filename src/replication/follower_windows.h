@@ -57,6 +57,8 @@ class OwnDisk final : public io::Stage {
  public:
   /// Longer than the queue that the leaders on other nodes keep on this disk.
   static constexpr auto kLate = 2 * FollowerWindow::kTarget;
+  /// Only a disk that is much slower than the others lacks an append for this long although writers have waited for it.
+  static constexpr auto kFarBehind = 3 * kLate;
 
   /// Held by a leader that has such an append.
   class Late {

@@ -191,7 +191,11 @@ void SegmentLeader::watch_own_disk() {
     late_.emplace(replicas_.windows->own_disk());
     replicas_.windows->wait_for_replicas();
   }
-  if (!is_slow || own_disk_is_only_full()) return;
+  // The end of this append may be seconds away, and all that writers add until then delays the handover.
+  const bool is_far_behind = late_ && pace_.lacks_append_for(OwnDisk::kFarBehind, now) &&
+                             replicas_.windows->has_given_up_own_disk() && own_disk_works() &&
+                             std::ranges::count(lagging_, replicas_.self) == 0;
+  if (!is_far_behind && (!is_slow || own_disk_is_only_full())) return;
   loop_.post(guard_.wrap([this] {
     lagging_ = {replicas_.self};
     if (lags_) lags_();
@@ -201,7 +205,7 @@ void SegmentLeader::watch_own_disk() {
 /// When all disks are full, the slowest has the queue, even if it is only a little slower than the others.
 bool SegmentLeader::own_disk_is_only_full() const {
   const FollowerWindows* const windows = replicas_.windows;
-  if (windows == nullptr || windows->has_given_up_own_disk()) return false;
+  if (windows == nullptr || windows->has_given_up_own_disk() || pace_.is_far_slower()) return false;
   if (windows->is_overloaded()) return true;
   return replicas_.store != nullptr && replicas_.store->has_queue_of(pace_.slow_latency()) && !pace_.falls_behind();
 }

@@ -6,6 +6,7 @@
 #include <list>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "metadata/state/nodes/health.h"
@@ -108,6 +109,27 @@ TEST_P(DegradedNode, WithASlowDisk) {
   EXPECT_FALSE(leads(victim_));
   EXPECT_EQ(trouble_of(victim_), Degradation::kDiskSlow);
   cluster_.disk(victim_).set_latency(50us, 500us);
+}
+
+// The writes that were admitted at the old rate are in the disk's queue, so this takes longer than L3 allows.
+TEST_P(DegradedNode, WithASlowDiskUnderOverload) {
+  ASSERT_EQ(ask(cluster_, NodeId(1), "REGISTER bulk partitions=3"), "OK");
+  for (const NodeId node : cluster_.ids()) cluster_.disk(node).set_bandwidth(16'000'000);
+  std::list<PipelinedProducer> producers;
+  for (std::uint32_t number = 0; number < 30; ++number) {
+    const PipelinedProducer::Options options{
+        .id = std::to_string(number), .topic = "bulk", .partition = number % 3, .record_bytes = 64'000, .in_flight = 5};
+    producers.emplace_back(cluster_, options, [](const PipelinedProducer::Acknowledged&) {});
+  }
+  write_for(3s);
+  EXPECT_EQ(trouble_of(victim_), Degradation::kNone);
+  cluster_.disk(victim_).set_bandwidth(1'500'000);
+  write_for(8s);  // a Raft leader hands that role over first
+  EXPECT_FALSE(leads(victim_));
+  EXPECT_EQ(trouble_of(victim_), Degradation::kDiskSlow);
+  EXPECT_EQ(trouble_of(neighbour_), Degradation::kNone);
+  EXPECT_LE(std::exchange(longest_pause_, {}) / 1ms, 5'000);
+  for (const NodeId node : cluster_.ids()) cluster_.disk(node).set_bandwidth(0);
 }
 
 TEST_P(DegradedNode, WithASlowProcessor) {

@@ -38,7 +38,11 @@ TEST(DiskPace, BusyFollowersDoNotHideASlowDisk) {
   EXPECT_EQ(found_slow({{25ms, 3ms}, {25ms, 4ms}, {25ms, 3ms}, {25ms, 5ms}, {25ms, 15ms}, {25ms, 3ms}}), 1s);
 }
 
-TEST(DiskPace, ThreeAppendsAreNeededHoweverLongTheyTake) { EXPECT_EQ(found_slow({{900ms, 1ms}}), 2700ms); }
+TEST(DiskPace, ThreeAppendsAreNeededUnlessTheyAreFarSlowerThanTheQuorum) {
+  EXPECT_EQ(found_slow({{550ms, 1ms}}), 1650ms);
+  EXPECT_EQ(found_slow({{900ms, 100ms}}), 2700ms);
+  EXPECT_EQ(found_slow({{900ms, 10ms}}), 1800ms);
+}
 
 TEST(DiskPace, AnAppendIsLackingFromWhenTheQuorumHasIt) {
   DiskPace pace;
@@ -57,6 +61,7 @@ TEST(DiskPace, OtherDisksAreNotSlow) {
   EXPECT_FALSE(found_slow({{40ms, 20ms}})) << "all disks are slow";
   EXPECT_FALSE(found_slow({{20ms, 200ms}})) << "the followers are slow";
   EXPECT_FALSE(found_slow({{500ms, 1ms}, {1ms, 1ms}})) << "single bad moments";
+  EXPECT_FALSE(found_slow({{1500ms, 1ms}, {1ms, 1ms}})) << "single pauses";
 }
 
 }  // namespace
