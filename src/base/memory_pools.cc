@@ -22,6 +22,7 @@ constexpr auto kAmounts = std::to_array<AmountRow>({
     {&MemoryAmounts::connection_buffers, memory_pool("requests")},
     {&MemoryAmounts::writes, memory_pool("writes")},
     {&MemoryAmounts::responses, memory_pool("responses")},
+    {&MemoryAmounts::disk_reads, memory_pool("responses")},
     {&MemoryAmounts::wal_queue, memory_pool("storage")},
     {&MemoryAmounts::unwritten, memory_pool("storage")},
     {&MemoryAmounts::unsent_batches, memory_pool("replication")},

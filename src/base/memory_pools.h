@@ -21,6 +21,7 @@ struct MemoryAmounts {
   std::size_t connection_buffers = 0;  ///< the other buffers of its clients' connections
   std::size_t writes = 0;              ///< that are admitted, and have no response yet
   std::size_t responses = 0;           ///< with records, in progress or unsent
+  std::size_t disk_reads = 0;          ///< the buffers of reads that the disk has not finished
   std::size_t wal_queue = 0;
   std::size_t unwritten = 0;  ///< in the WAL, but not yet in segment files
   std::size_t unsent_batches = 0;
@@ -54,6 +55,7 @@ inline constexpr MemoryAmounts kLargestMemory{.large_frames = 256 * limits::kMiB
                                               .connection_buffers = 128 * limits::kMiB,
                                               .writes = 256 * limits::kMiB,
                                               .responses = 256 * limits::kMiB,
+                                              .disk_reads = 128 * limits::kMiB,
                                               .wal_queue = 64 * limits::kMiB,
                                               .unwritten = 96 * limits::kMiB,
                                               .unsent_batches = 32 * limits::kMiB,
@@ -92,17 +94,17 @@ struct MemoryPool {
 };
 inline constexpr auto kMemoryPools = std::to_array<MemoryPool>({{"requests", 5},
                                                                 {"writes", 6},
-                                                                {"responses", 6},
-                                                                {"storage", 10},
+                                                                {"responses", 9},
+                                                                {"storage", 9},
                                                                 {"replication", 4},
-                                                                {"caches", 4},
+                                                                {"caches", 3},
                                                                 {"compression", 3},
                                                                 {"groups", 3, true},
                                                                 {"producers", 4, true},
                                                                 {"fetches", 3},
                                                                 {"mirrors", 1},
                                                                 {"bucket", 2},
-                                                                {"sockets", 12},
+                                                                {"sockets", 11},
                                                                 {"connections", 14, true},
                                                                 {"metadata", 17},
                                                                 {"compaction", 3},

@@ -56,6 +56,7 @@ struct EngineOptions {
   std::size_t segment_worth_sync_bytes = limits::kSegmentWorthSyncBytes;
   std::size_t max_unwritten_bytes = limits::kMaxUnwrittenBytes;
   std::size_t max_unwritten_stalled_bytes = kLargestMemory.unwritten;  ///< replaces it when the disk is slow
+  std::size_t max_read_buffer_bytes = kLargestMemory.disk_reads;
   std::size_t read_cache_bytes = 0;  ///< 0: all reads go through the page cache, as in an embedded store
   std::size_t index_interval_bytes = limits::kIndexIntervalBytes;
   std::size_t min_synced_together = limits::kMinSyncedTogether;

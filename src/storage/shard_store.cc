@@ -43,9 +43,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
   }
 
   ~LocalShardStore() override {
-    context_->gone = true;
-    context_->queue.close();
-    context_->read_cache.clear();
+    context_->close();
     for (auto& [key, segment] : segments_) segment->close({ErrorCode::kShuttingDown, {}});
   }
 

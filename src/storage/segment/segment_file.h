@@ -26,6 +26,7 @@
 #include "storage/segment.h"
 #include "storage/segment/file_cache.h"
 #include "storage/segment/page_writer.h"
+#include "storage/segment/read_buffers.h"
 #include "storage/segment/read_cache.h"
 #include "storage/segment/read_ends.h"
 #include "storage/segment/segment_index.h"
@@ -45,10 +46,19 @@ struct SegmentContext {
   ShardLengths lengths;
   std::shared_ptr<WriteBuffers> buffers = std::make_shared<WriteBuffers>();
   io::DiskQueue queue{loop, options.scheduler};
+  ReadBuffers read_buffers{options.max_read_buffer_bytes};
   ReadCache read_cache{loop, options.read_cache_bytes};
   Status takes_appends = {};           ///< ShardStore::refuse_appends()
   AppendObserver* observer = nullptr;  ///< ShardStore::observe_appends()
   bool gone = false;
+
+  /// Also drops the reads that wait, which hold this context.
+  void close() {
+    gone = true;
+    queue.close();
+    read_buffers.clear();
+    read_cache.clear();
+  }
 };
 
 /// The end of a batch, and what is known of the content before it.

@@ -46,6 +46,11 @@ void SegmentRead::read_piece(std::size_t size) {
   WALRUS_ASSERT(location_.position < end_);
   size = std::max(needed_, std::clamp(size, kMin, limits::kSegmentReadBytes));
   size = static_cast<std::size_t>(std::min<std::uint64_t>(size, end_ - location_.position));
+  segment_->context_->read_buffers.reserve(class_, size,
+                                           [self = shared_from_this(), size] { self->queue_piece(size); });
+}
+
+void SegmentRead::queue_piece(std::size_t size) {
   auto on_read = [self = shared_from_this(), size](const Result<SharedBytes>& read) { self->on_piece(read, size); };
   io::DiskQueue& queue = segment_->context_->queue;
   if (uncached_) return read_direct(queue, class_, file_, location_.position, size, std::move(on_read));
@@ -72,6 +77,7 @@ void SegmentRead::on_short_file() {
 
 void SegmentRead::on_piece(const Result<SharedBytes>& read, std::size_t wanted) {
   if (segment_->context_->gone) return;
+  segment_->context_->read_buffers.release(class_, wanted);
   if (!read) return finish(fail(read.error()));
   if (read->size() < wanted) return on_short_file();
   const SharedBytes& piece = *read;

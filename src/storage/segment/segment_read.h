@@ -18,6 +18,7 @@ class SegmentRead : public std::enable_shared_from_this<SegmentRead> {
 
  private:
   void read_piece(std::size_t size);
+  void queue_piece(std::size_t size);
   void on_short_file();
   void on_piece(const Result<SharedBytes>& read, std::size_t wanted);
   enum class Step { kNext, kDone, kNeedMore };
