@@ -185,7 +185,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
 
   bool awaits_segment_writes() const override { return flusher_.is_awaited(); }
   bool has_queue_of(io::Duration time) const override { return context_->options.wal_scheduler->has_queue_of(time); }
-  MemoryAmounts memory() const override { return flusher_.memory(); }
+  MemoryAmounts memory() const override { return flusher_.memory() += context_->memory(); }
   io::TimePoint written_at() const override { return wal_.written_at(); }
   std::optional<io::TimePoint> writing_since() const override { return wal_.writing_since(); }
 

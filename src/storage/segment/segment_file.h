@@ -20,46 +20,16 @@
 
 #include "io/disk_queue.h"
 #include "io/file.h"
-#include "storage/lengths/shard_lengths.h"
-#include "storage/options.h"
-#include "storage/promises/shard_promises.h"
 #include "storage/segment.h"
 #include "storage/segment/file_cache.h"
 #include "storage/segment/page_writer.h"
-#include "storage/segment/read_buffers.h"
-#include "storage/segment/read_cache.h"
 #include "storage/segment/read_ends.h"
+#include "storage/segment/segment_context.h"
 #include "storage/segment/segment_index.h"
 #include "storage/segment/segment_scan.h"
 #include "storage/segment/segment_write.h"
 
 namespace walrus::storage {
-
-/// What the segments of a shard share. Completions keep it alive, and do nothing once the shard's store is `gone`.
-struct SegmentContext {
-  io::Disk& disk;
-  io::Loop& loop;
-  std::string directory;  ///< of the node
-  EngineOptions options;
-  FileCache files;
-  ShardPromises promises;
-  ShardLengths lengths;
-  std::shared_ptr<WriteBuffers> buffers = std::make_shared<WriteBuffers>();
-  io::DiskQueue queue{loop, options.scheduler};
-  ReadBuffers read_buffers{options.max_read_buffer_bytes};
-  ReadCache read_cache{loop, options.read_cache_bytes};
-  Status takes_appends = {};           ///< ShardStore::refuse_appends()
-  AppendObserver* observer = nullptr;  ///< ShardStore::observe_appends()
-  bool gone = false;
-
-  /// Also drops the reads that wait, which hold this context.
-  void close() {
-    gone = true;
-    queue.close();
-    read_buffers.clear();
-    read_cache.clear();
-  }
-};
 
 /// The end of a batch, and what is known of the content before it.
 struct SegmentEnd {

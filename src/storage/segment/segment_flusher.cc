@@ -312,10 +312,7 @@ Space SegmentFlusher::owed_space() const {
 }
 
 MemoryAmounts SegmentFlusher::memory() const {
-  return {.disk_reads = context_->read_buffers.bytes(),
-          .wal_queue = wal_.memory_bytes(),
-          .unwritten = unwritten_bytes_ + deferred_bytes_,
-          .read_cache = context_->read_cache.bytes()};
+  return {.wal_queue = wal_.memory_bytes(), .unwritten = unwritten_bytes_ + deferred_bytes_};
 }
 
 void SegmentFlusher::owes_no_file(LocalSegment& segment) {
