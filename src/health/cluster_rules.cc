@@ -19,17 +19,18 @@ constexpr std::int64_t kLongTransactionMinutes = 5;
 constexpr std::int64_t kLevelRisesWithinMs = 2'000;
 
 /// Without a Raft leader the metadata cannot learn that a node is no longer degraded.
-void check_members(const NodeFacts& newest, const std::set<NodeId>& cut_off, Findings& findings) {
+void check_members(const NodeFacts& newest, const AbsentNodes& absent, Findings& findings) {
   const std::vector<Member>& members = newest.cluster.members;
   const auto serving = std::ranges::count_if(members, [](const Member& one) { return one.up && one.degraded.empty(); });
   const bool most_serve = 2 * serving > std::ssize(members);
   const bool lacks_voters = std::cmp_less(std::ranges::count_if(members, &Member::voter), kFewestThatTolerateOne);
   for (const Member& member : members) {
-    if (!member.up && cut_off.contains(member.id)) {
+    if (!member.up && absent.cut_off.contains(member.id)) {
       findings.push_back(
           {kind("node_detached"), fmt::format("node {} runs, but is cut off from the Raft leader", member.id),
            "Other nodes take its partitions over where they can. It returns by itself when its links work."});
     } else if (!member.up) {
+      if (absent.suspended.contains(member.id)) continue;  // its own finding names the cause
       findings.push_back({kind("node_down"), fmt::format("node {} is down", member.id),
                           "Start it again, or remove it if it will not return."});
     } else if (!member.degraded.empty() && newest.has_leader) {
@@ -137,9 +138,9 @@ void check_backup(const ClusterFacts::Backup& backup, Findings& findings) {
 
 }  // namespace
 
-void check_cluster(const NodeFacts& node, const std::set<NodeId>& cut_off, Findings& findings) {
+void check_cluster(const NodeFacts& node, const AbsentNodes& absent, Findings& findings) {
   const ClusterFacts& cluster = node.cluster;
-  check_members(node, cut_off, findings);
+  check_members(node, absent, findings);
   check_partitions(cluster, findings);
   check_tolerance(cluster, findings);
   if (std::string risk = rack_risk(cluster); !risk.empty()) {

@@ -27,6 +27,11 @@ bool is_left_out(const NodeFacts& node, const NodeFacts& newest) {
   return newest.has_leader && !newest.is_detached && is_marked_down(node.id, newest);
 }
 
+bool is_suspended_alone(const NodeFacts& node, const NodeFacts& newest) {
+  return newest.has_leader && !newest.is_detached &&
+         std::ranges::count(node.problems, "raft_suspended", &ReportedProblem::kind) > 0;
+}
+
 void check_failure(const Survey::Failure& failure, const NodeFacts* newest, Findings& findings) {
   if (newest != nullptr && is_marked_down(failure.node, *newest)) return;
   const std::string who = failure.address.empty() ? fmt::format("node {}", failure.node) : failure.address;
@@ -114,21 +119,23 @@ Verdict judge(const Survey& survey) {
   for (const Survey::Answer& answer : survey.answers) {
     if (!is_in_other_cluster(answer.facts, *newest)) members.push_back(&answer.facts);
   }
-  std::set<NodeId> cut_off = check_links(members, findings);
-  for (const NodeFacts* node : members) {  // a link that comes and goes may work at this moment
+  AbsentNodes absent{.cut_off = check_links(members, findings), .suspended = {}};
+  for (const NodeFacts* node : members) {
+    // A link that comes and goes may work at this moment.
     const auto has_failed = [](const LinkFacts& link) { return link.failures > 0; };
-    if (is_left_out(*node, *newest) && std::ranges::any_of(node->links, has_failed)) cut_off.insert(node->id);
+    if (is_left_out(*node, *newest) && std::ranges::any_of(node->links, has_failed)) absent.cut_off.insert(node->id);
+    if (is_suspended_alone(*node, *newest)) absent.suspended.insert(node->id);
   }
   for (const Survey::Answer& answer : survey.answers) {
     if (is_in_other_cluster(answer.facts, *newest)) {
       findings.push_back(other_cluster(answer.facts, *newest));
       continue;
     }
-    check_node(answer.facts, is_left_out(answer.facts, *newest), cut_off.contains(answer.facts.id), findings);
+    check_node(answer.facts, is_left_out(answer.facts, *newest), absent, findings);
     check_clock(answer, survey.caller, findings);
     versions.insert(answer.facts.version);
   }
-  if (newest != nullptr) check_cluster(*newest, cut_off, findings);
+  if (newest != nullptr) check_cluster(*newest, absent, findings);
   if (newest != nullptr && !newest->test_copy.empty()) {
     findings.push_back({kind("test_copy"), "this cluster is the test copy " + newest->test_copy,
                         "It makes no backup. If it is meant to be the original, delete the file `test_copy` of each "

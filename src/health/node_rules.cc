@@ -137,14 +137,14 @@ void check_background_work(const NodeFacts& node, Findings& findings) {
 
 }  // namespace
 
-void check_node(const NodeFacts& node, bool is_left_out, bool has_broken_link, Findings& findings) {
+void check_node(const NodeFacts& node, bool is_left_out, const AbsentNodes& absent, Findings& findings) {
   std::vector<ReportedProblem> problems = node.problems;
-  const bool is_cut_off = is_left_out && has_broken_link;
-  const bool has_paused = is_left_out && std::ranges::count(problems, "raft_suspended", &ReportedProblem::kind) > 0;
-  if (is_cut_off || has_paused) {  // other nodes lead its partitions by now
+  const bool is_cut_off = is_left_out && absent.cut_off.contains(node.id);
+  const bool is_suspended = absent.suspended.contains(node.id);
+  if (is_cut_off || (is_left_out && is_suspended)) {  // other nodes lead its partitions by now
     std::erase_if(problems, [](const ReportedProblem& one) { return one.kind == "unwritable"; });
   }
-  if (!is_cut_off && (!node.has_leader || node.is_detached)) {
+  if (!is_cut_off && !is_suspended && (!node.has_leader || node.is_detached)) {
     findings.push_back({kind("no_raft_leader"), fmt::format("node {} knows no Raft leader", node.id),
                         node.has_joined
                             ? "Start nodes until a majority of the voters is up, and check that they reach each other. "

@@ -16,10 +16,16 @@ namespace walrus::health {
 
 using Findings = std::vector<Finding>;
 
+/// Nodes that run, although they may be taken for down.
+struct AbsentNodes {
+  std::set<NodeId> cut_off;
+  std::set<NodeId> suspended;  ///< from Raft, while the others have a leader
+};
+
 /// Adds what is wrong with the node itself. `is_left_out`: nodes that have a Raft leader take it for down.
-void check_node(const NodeFacts& node, bool is_left_out, bool has_broken_link, Findings& findings);
-/// Adds what is wrong with the cluster, as this node sees it. The nodes in `cut_off` run, whatever it says of them.
-void check_cluster(const NodeFacts& node, const std::set<NodeId>& cut_off, Findings& findings);
+void check_node(const NodeFacts& node, bool is_left_out, const AbsentNodes& absent, Findings& findings);
+/// Adds what is wrong with the cluster, as this node sees it.
+void check_cluster(const NodeFacts& node, const AbsentNodes& absent, Findings& findings);
 /// Adds what is wrong with the links of these nodes. Returns the nodes that run, and are at an end of a broken link.
 std::set<NodeId> check_links(const std::vector<const NodeFacts*>& nodes, Findings& findings);
 

@@ -83,7 +83,14 @@ TEST(Judge, DoesNotBelieveThePartitionsOfANodeThatHasPausedRaft) {
   const auto second = answer_with(R"({"node_id": 2, "metadata_version": 6, "problems": [
     {"kind": "unwritable", "text": "its disk fails", "advice": "Wait."},
     {"kind": "raft_suspended", "text": "its disk is late", "advice": "Wait."}]})");
-  EXPECT_EQ(kinds_in({.answers = {first, second}}), "raft_suspended node_down");
+  EXPECT_EQ(kinds_in({.answers = {first, second}}), "raft_suspended");
+}
+
+TEST(Judge, MissesARaftLeaderAtASuspendedNodeOnlyIfTheOthersHaveNone) {
+  const auto suspended = answer_with(R"({"node_id": 2, "leader_id": null, "problems": [
+    {"kind": "raft_suspended", "text": "its disk is late", "advice": "Wait."}]})");
+  EXPECT_EQ(kinds_in({.answers = {answer_with("{}"), suspended}}), "raft_suspended");
+  EXPECT_EQ(kinds_in({.answers = {suspended}}), "no_raft_leader raft_suspended");
 }
 
 TEST(Judge, FindsWhatIsWrongWithALink) {
