@@ -1,5 +1,7 @@
 #include "controller/disk_watch.h"
 
+#include <algorithm>
+#include <chrono>
 #include <string_view>
 #include <utility>
 
@@ -12,6 +14,8 @@ namespace walrus::controller {
 namespace {
 
 constexpr std::size_t kProbeBytes = 256 * limits::kKiB;
+/// Without a tick for this long, the process was frozen.
+constexpr auto kFreeze = std::chrono::seconds(2);
 constinit char probe_bytes[kProbeBytes] = {};
 
 bool lacks_space(const Status& status) { return !status && status.error().code == ErrorCode::kDiskFull; }
@@ -30,6 +34,16 @@ void DiskWatch::on_error(const Error& error) {
   if (status_ || lacks_space(status_) != (error.code == ErrorCode::kDiskFull)) set_status(fail(error));
 }
 
+io::TimePoint DiskWatch::running_since() const {
+  const io::TimePoint now = shard_.loop.now();
+  return now - ticked_at_ >= kFreeze ? now : running_since_;
+}
+
+void DiskWatch::tick() {
+  running_since_ = running_since();
+  ticked_at_ = shard_.loop.now();
+}
+
 void DiskWatch::report(Problems& problems) const {
   if (store_ == nullptr) return;
   const auto add = [&problems](const std::string& cause) {
@@ -38,7 +52,7 @@ void DiskWatch::report(Problems& problems) const {
   };
   if (!status_ && !lacks_space(status_)) add("its disk refuses writes: " + status_.error().detail);
   const auto since = store_->writing_since();
-  const bool hangs = since && shard_.loop.now() - *since >= kProblemAfter;
+  const bool hangs = since && shard_.loop.now() - std::max(*since, running_since()) >= kProblemAfter;
   if (hangs && status_) add("a write to its disk hangs");
 }
 

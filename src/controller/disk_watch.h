@@ -40,10 +40,13 @@ class DiskWatch {
 
   /// For storage::EngineOptions::on_write_error.
   void on_error(const Error& error);
+  /// Call about once a second, or more often. A write does not count as hanging while the process is frozen.
+  void tick();
   /// Reports a write that hangs, and any error other than a lack of space until the disk works again.
   void report(Problems& problems) const;
 
  private:
+  io::TimePoint running_since() const;
   io::Flow<> watch();
   io::Flow<Status> probe(std::string path);
   void set_status(Status status);
@@ -51,6 +54,8 @@ class DiskWatch {
   const Shard shard_;
   storage::ShardStore* store_ = nullptr;
   Status status_;  // the last error, until the disk works again
+  io::TimePoint ticked_at_ = shard_.loop.now();
+  io::TimePoint running_since_ = ticked_at_;  // the end of the last freeze
   io::RunningFlow watch_;
 };
 

@@ -96,6 +96,7 @@ void Shard::watch_overload() {
 
 void Shard::measure_link() {
   const auto tell_node = [this](controller::LinkLoad load) {
+    disk_watch_.tick();
     overload_watch_->tick(load.is_late && store_->written_at() > environment_.loop.now() - limits::kSlowAfter);
     node_.loop_.post([meter = node_.link_meter_, shard = number_, load = std::move(load)] { meter->set(shard, load); });
   };

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "metadata/state/nodes/health.h"
+#include "tests/sim/health_checks.h"
 #include "tests/sim/text_client.h"
 #include "tests/sim/workloads/pipelined_producer.h"
 
@@ -202,6 +203,23 @@ TEST_P(DegradedNode, WithAnOlderDirectory) {
   cluster_.network().set_delays(NodeId(6 - victim_.value() - neighbour_.value()), victim_, 10ms, 10ms);
   cluster_.restart(victim_);
   write_for(3s);
+}
+
+TEST(FrozenNode, DoesNotCountItsFreezeAsTheHangOfAWrite) {
+  SimCluster cluster({.seed = 1, .shards = 1});
+  ASSERT_TRUE(cluster.form());
+  ASSERT_EQ(ask(cluster, NodeId(1), "REGISTER a"), "OK");
+  ASSERT_EQ(ask(cluster, NodeId(1), "PUT a first"), "OK");
+  const NodeId victim(2);
+  cluster.disk(victim).set_latency(30s, 30s);
+  const auto reply = submit(cluster, NodeId(1), "PUT a second");
+  cluster.world().run_for(100ms);
+  cluster.pause(victim);
+  cluster.world().run_for(10s);
+  cluster.resume(victim);
+  EXPECT_EQ(health_of(cluster).problems.count(ProblemKind::kDiskFailing), 0U);
+  cluster.world().run_for(kProblemAfter);
+  EXPECT_EQ(health_of(cluster).problems.count(ProblemKind::kDiskFailing), 1U);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, DegradedNode, testing::Range<std::uint64_t>(1, 7));
