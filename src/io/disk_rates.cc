@@ -56,6 +56,14 @@ TimePoint StatedRates::next_turn() const {
   return std::min(std::max(bytes_paid_at_, operations_paid_at_), starves_at_);
 }
 
+void RecentRate::observe(std::uint64_t total_bytes, TimePoint now) {
+  constexpr Duration kPeriod = std::chrono::seconds(1);
+  if (now - newer_.at >= 2 * kPeriod) newer_.at = now - kPeriod;  // an idle time before is not averaged in
+  if (now - newer_.at >= kPeriod) older_ = std::exchange(newer_, {now, total_bytes});
+  bytes_per_second_ = static_cast<double>(total_bytes - older_.bytes) /
+                      std::chrono::duration<double>(std::max(now - older_.at, kPeriod)).count();
+}
+
 void Throughput::observe(DiskCost total, bool writers_queue, bool was_saturated, TimePoint now) {
   queueing_majority_ += writers_queue ? 1 : -1;
   if (now - sample_began_ < kThroughputSample) return;

@@ -34,6 +34,23 @@ class StatedRates {
   TimePoint starves_at_{};
 };
 
+/// The rate of a count of bytes over the last one or two seconds.
+class RecentRate {
+ public:
+  void observe(std::uint64_t total_bytes, TimePoint now);
+  /// At the last observation.
+  double bytes_per_second() const { return bytes_per_second_; }
+
+ private:
+  struct Mark {
+    TimePoint at{};
+    std::uint64_t bytes = 0;
+  };
+  Mark older_;
+  Mark newer_;
+  double bytes_per_second_ = 0;
+};
+
 /// Samples a disk's throughput, and whether its bandwidth is what limits the writers.
 class Throughput {
  public:

@@ -223,6 +223,7 @@ void DiskScheduler::learn(const std::optional<DiskProbe>& probe, TimePoint now) 
   DiskCost done = total_cost();
   done.bytes -= std::min(bytes_in_flight_ + wal_bytes_.load(std::memory_order_relaxed), done.bytes);
   throughput_.observe(done, writers_queue(now), is_saturated(now), now);
+  other_work_.observe(bytes_of_other_work(), now);
   if (throughput_.is_saturated()) saturated_until_ = now + kSaturationLasts;
   const bool is_full_at_low_rate = throughput_.is_saturated() && throughput_.bytes_per_second() < kSlowBytesPerSecond;
   if (is_full_at_low_rate && options_.bytes_per_second == 0) fast_for_ = Duration(0);
@@ -273,6 +274,15 @@ DiskCost DiskScheduler::total_cost() const {
   return total;
 }
 
+/// Neither the writers' own work, nor the scrub, which leaves the disk idle for most of the time.
+std::uint64_t DiskScheduler::bytes_of_other_work() const {
+  std::uint64_t bytes = 0;
+  for (const DiskClass each : {DiskClass::kReads, DiskClass::kRepair, DiskClass::kCleaning, DiskClass::kUploads}) {
+    bytes += counters_[std::to_underlying(each)].read_bytes + counters_[std::to_underlying(each)].written_bytes;
+  }
+  return bytes;
+}
+
 Duration DiskScheduler::deadline(DiskOperation operation) const {
   const std::lock_guard lock(mutex_);
   return window_.deadline(operation);
@@ -280,9 +290,9 @@ Duration DiskScheduler::deadline(DiskOperation operation) const {
 
 bool DiskScheduler::has_queue_of(Duration latency) const {
   const std::lock_guard lock(mutex_);
-  const double bytes =
-      static_cast<double>(throughput_.bytes_per_second()) * std::chrono::duration<double>(latency).count();
-  return bytes >= kBytesOfQueue;
+  const double seconds = std::chrono::duration<double>(latency).count();
+  return static_cast<double>(throughput_.bytes_per_second()) * seconds >= kBytesOfQueue ||
+         other_work_.bytes_per_second() * seconds >= static_cast<double>(options_.piece_bytes) / 2;
 }
 
 DiskFigures DiskScheduler::figures() const {

@@ -84,7 +84,8 @@ class DiskScheduler {
   bool is_fast() const { return fast_for_.load(std::memory_order_relaxed) > Duration(0); }
   /// The disk's bandwidth is what limits the writers.
   bool is_saturated(TimePoint now) const { return now < saturated_until_.load(std::memory_order_relaxed); }
-  /// The disk transfers so much within `latency` that a write which takes that long waits for others.
+  /// The disk transfers so much within `latency` that a write which takes that long waits for others: for many writes,
+  /// or for pieces of other work, such as a repair.
   bool has_queue_of(Duration latency) const;
   DiskFigures figures() const;
 
@@ -118,6 +119,7 @@ class DiskScheduler {
   void learn(const std::optional<DiskProbe>& probe, TimePoint now);
   void judge_speed(bool seems_fast, TimePoint now);
   DiskCost total_cost() const;
+  std::uint64_t bytes_of_other_work() const;
   std::uint64_t writers_weight() const { return urgent_weight_ + wal_bytes_.load(std::memory_order_relaxed); }
 
   const DiskSchedulerOptions options_;
@@ -141,6 +143,7 @@ class DiskScheduler {
   DiskWindow window_;
   bool window_was_full_ = false;  // since the last probe
   StatedRates stated_;
+  RecentRate other_work_;
   Throughput throughput_;
   TimePoint alarm_at_{};
 };

@@ -136,6 +136,17 @@ TEST_F(DiskLoads, ItsOwnLoadExplainsALongLatencyOfABusyVolumeOnly) {
   EXPECT_FALSE(scheduler_->has_queue_of(1ms));
 }
 
+TEST_F(DiskLoads, ARepairExplainsTheWaitBehindItsPiecesUntilItEnds) {
+  volume_.set_limits({.bytes_per_second = 10'000'000});
+  keep_writing(add_shard(), DiskClass::kRepair);
+  world_.run_for(1s);
+  EXPECT_TRUE(scheduler_->has_queue_of(15ms));
+  queues_.front().close();
+  keep_writing(add_shard(), DiskClass::kFlush);
+  world_.run_for(3s);
+  EXPECT_FALSE(scheduler_->has_queue_of(15ms));
+}
+
 TEST_F(DiskLoads, SaturationIsDroppedForAWhileWhenTheThroughputCollapses) {
   for (int write = 0; write < 4; ++write) flood_wal();
   keep_writing(add_shard(), DiskClass::kFlush);
