@@ -61,11 +61,10 @@ class ResponseBudget final : public ByteBudget {
   /// client that keeps no other waiting (ResponseReservation::allowed_bytes).
   std::size_t reader_reserve() const { return limit_ / 4; }
   /// What a client that has caught up reserves, although its next response may be large. The smaller the budget, the
-  /// fewer such surprises it can bear.
+  /// fewer such surprises it can bear. An idle budget bears more, but not any number: many clients may ask at once.
   std::size_t min_reservation() const {
-    return idle() ? limits::kFairClientBytes
-                  : std::clamp(limits::kFairClientBytes * kLargestMemory.responses / max_total_,
-                               limits::kFairClientBytes, limits::kMaxBatchBytes);
+    const std::size_t scaled = limits::kFairClientBytes * kLargestMemory.responses / max_total_;
+    return std::clamp(idle() ? scaled / 4 : scaled, limits::kFairClientBytes, limits::kMaxBatchBytes);
   }
   bool below_low_watermark() const { return in_progress() + unsent_ <= limit_ / 4; }
   bool idle() const { return below_low_watermark() && !has_waiters(); }
