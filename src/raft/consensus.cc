@@ -19,7 +19,7 @@ Consensus::Consensus(io::Loop& loop, io::Disk& disk, StateMachine& machine, Host
                 if (core_) process(Update());
               }),
       applied_(machine),
-      snapshots_(loop, disk, stored_, options_.snapshot_threshold, [this] { process(Update()); }),
+      snapshots_(loop, disk, stored_, options_, [this] { process(Update()); }),
       snapshot_source_(stored_, host, [this](std::uint64_t term) { return leads() && core_->term() == term; }) {}
 
 Consensus::~Consensus() { stop(); }
@@ -279,7 +279,7 @@ Status Consensus::save_snapshot_if_due() {
   if (reported_index_ < applied_.index() || reported_members_ > applied_.index()) return {};
   WALRUS_ASSIGN(const bool saved, snapshots_.save_if_due(applied_));
   if (!saved) return {};
-  const std::uint64_t trailing = stored_.trailing_entries(options_.snapshot_trailing);
+  const std::uint64_t trailing = stored_.trailing_entries(options_.snapshot_trailing, options_.snapshot_trailing_bytes);
   if (queue(core_->snapshot_taken(loop_.now(), stored_.snapshot(), trailing))) {
     stored_.queue_removal_of_covered_entries(trailing);
   }

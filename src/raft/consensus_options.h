@@ -20,6 +20,7 @@ struct ConsensusOptions {
   Timing timing;
   std::uint64_t snapshot_threshold = limits::kSnapshotThresholdEntries;
   std::uint64_t snapshot_trailing = limits::kSnapshotTrailingEntries;
+  std::size_t snapshot_trailing_bytes = limits::kSnapshotTrailingBytes;  ///< as many new ones make a snapshot due
   std::size_t log_file_bytes = limits::kRaftLogFileBytes;
   RecoveryOptions recovery = {};
   io::Duration restart_wait{0};  ///< restart_wait.h

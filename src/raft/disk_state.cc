@@ -168,12 +168,12 @@ void DiskState::queue_snapshot(const Snapshot& snapshot, std::size_t data_bytes)
               });
 }
 
-std::uint64_t DiskState::trailing_entries(std::uint64_t max_entries) const {
+std::uint64_t DiskState::trailing_entries(std::uint64_t max_entries, std::size_t max_bytes) const {
   std::uint64_t entries = 0;
   std::size_t bytes = 0;
   while (entries < max_entries) {
     const Entry* entry = log_->find(snapshot_.index - entries);
-    if (entry == nullptr || bytes + entry->payload.size() > limits::kSnapshotTrailingBytes) break;
+    if (entry == nullptr || bytes + entry->payload.size() > max_bytes) break;
     bytes += entry->payload.size();
     ++entries;
   }

@@ -107,8 +107,8 @@ class DiskState {
   /// Frees the space of the snapshot's second copy (second_snapshot.h) for the next snapshot.
   void make_space_for_snapshot();
   /// How many of the newest entries that the snapshot covers stay in the log for members that lag: at most
-  /// `max_entries` and limits::kSnapshotTrailingBytes.
-  std::uint64_t trailing_entries(std::uint64_t max_entries) const;
+  /// `max_entries` and `max_bytes`.
+  std::uint64_t trailing_entries(std::uint64_t max_entries, std::size_t max_bytes) const;
   /// Removes all entries that the snapshot covers, except the newest `trailing`.
   void queue_removal_of_covered_entries(std::uint64_t trailing);
 

@@ -8,6 +8,7 @@
 #include "base/result.h"
 #include "io/file.h"
 #include "io/loop.h"
+#include "raft/consensus_options.h"
 #include "raft/disk_state.h"
 #include "raft/snapshot_schedule.h"
 #include "raft/snapshot_writer.h"
@@ -18,8 +19,10 @@ namespace walrus::raft {
 class OwnSnapshots {
  public:
   /// `on_written` should lead to save_if_due().
-  OwnSnapshots(io::Loop& loop, io::Disk& disk, DiskState& stored, std::uint64_t threshold_entries, io::Task on_written)
-      : stored_(stored), schedule_(threshold_entries), writer_(loop, disk, stored, std::move(on_written)) {}
+  OwnSnapshots(io::Loop& loop, io::Disk& disk, DiskState& stored, const ConsensusOptions& options, io::Task on_written)
+      : stored_(stored),
+        schedule_(options.snapshot_threshold, options.snapshot_trailing_bytes),
+        writer_(loop, disk, stored, std::move(on_written)) {}
 
   SnapshotSchedule& schedule() { return schedule_; }
   /// True when a snapshot has become the newest one. Without space, the snapshot is put off.

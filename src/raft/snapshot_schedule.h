@@ -12,7 +12,9 @@ namespace walrus::raft {
 
 class SnapshotSchedule {
  public:
-  explicit SnapshotSchedule(std::uint64_t threshold_entries) : threshold_entries_(threshold_entries) {}
+  explicit SnapshotSchedule(std::uint64_t threshold_entries,
+                            std::size_t threshold_bytes = limits::kSnapshotTrailingBytes)
+      : threshold_entries_(threshold_entries), threshold_bytes_(threshold_bytes) {}
 
   void entry_applied(std::size_t bytes) { bytes_since_snapshot_ += bytes; }
   void snapshot_saved() {
@@ -30,7 +32,7 @@ class SnapshotSchedule {
   /// `applied`: the last applied entry. The last snapshot is at `snapshot_index` and has `snapshot_bytes`.
   bool is_due(std::uint64_t applied, std::uint64_t snapshot_index, std::size_t snapshot_bytes) const {
     if (requested_ && applied > snapshot_index) return true;
-    if (bytes_since_snapshot_ >= std::max(limits::kSnapshotTrailingBytes, snapshot_bytes / kLargeStateFactor)) {
+    if (bytes_since_snapshot_ >= std::max(threshold_bytes_, snapshot_bytes / kLargeStateFactor)) {
       return true;
     }
     const std::uint64_t entries = applied - snapshot_index;
@@ -45,6 +47,7 @@ class SnapshotSchedule {
   static constexpr std::uint64_t kStateBytesPerEntry = 128;  // so the cost of snapshots for each entry is bounded
 
   const std::uint64_t threshold_entries_;
+  const std::size_t threshold_bytes_;
   std::uint64_t bytes_since_snapshot_ = 0;
   std::uint64_t not_before_index_ = 0;
   bool requested_ = false;

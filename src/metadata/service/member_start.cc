@@ -2,6 +2,9 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
+#include "base/limits.h"
 #include "base/log.h"
 #include "metadata/service/logged_commands.h"
 #include "metadata/service/new_cluster.h"
@@ -32,6 +35,7 @@ raft::ConsensusOptions member_options(const MetadataServiceOptions& options) {
           .timing = {.election_timeout = options.election_timeout, .heartbeat = options.heartbeat},
           .snapshot_threshold = options.snapshot_threshold,
           .snapshot_trailing = options.snapshot_trailing,
+          .snapshot_trailing_bytes = std::min(limits::kSnapshotTrailingBytes, options.metadata_bytes / 4),
           .recovery = {.witness = options.witness,
                        .quarantine = options.quarantine,
                        .may_rejoin = options.cluster_id.has_value() && !options.witness.empty(),

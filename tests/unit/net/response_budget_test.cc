@@ -36,6 +36,17 @@ TEST_F(ResponseBudgetTest, LetsFewRepliesBeMadeAtATimeInTheOrderOfTheirRequests)
   EXPECT_EQ(budget_.reserved(), 80u);
 }
 
+TEST(SmallResponseBudget, TakesFewClientsThatHaveCaughtUpAtOnceEvenWhenIdle) {
+  const auto taken_by = [](std::size_t total) {
+    ResponseBudget budget(total * 2 / 3, total, kMaxInProgressBytes);
+    std::size_t clients = 0;
+    while (budget.try_reserve(budget.min_reservation(), false)) ++clients;
+    return clients;
+  };
+  EXPECT_LE(taken_by(12 * limits::kMiB) * limits::kMaxBatchBytes, 12 * limits::kMiB);
+  EXPECT_EQ(taken_by(kLargestMemory.responses), kMaxInProgressBytes / limits::kFairClientBytes);
+}
+
 TEST_F(ResponseBudgetTest, PassesOverThoseWhoHaveGivenUp) {
   EXPECT_TRUE(budget_.try_reserve(100, false));
   wait(100, 1, false);

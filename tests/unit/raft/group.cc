@@ -82,6 +82,7 @@ bool GroupNode::start() {
                                  .timing = group.options.timing,
                                  .snapshot_threshold = group.options.snapshot_threshold,
                                  .snapshot_trailing = group.options.snapshot_trailing,
+                                 .snapshot_trailing_bytes = group.options.snapshot_trailing_bytes,
                                  .log_file_bytes = group.options.log_file_bytes});
   if (!opened) {
     failure = opened.error();

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "base/limits.h"
 #include "io/sim/sim_disk.h"
 #include "io/sim/sim_loop.h"
 #include "raft/consensus.h"
@@ -68,6 +69,7 @@ class RaftGroup {
     Timing timing{};
     std::uint64_t snapshot_threshold = 64;
     std::uint64_t snapshot_trailing = 64;
+    std::size_t snapshot_trailing_bytes = limits::kSnapshotTrailingBytes;
     std::size_t log_file_bytes = 16 * 1024;
     double loss = 0;
     io::Duration delay_low = std::chrono::microseconds(200);
