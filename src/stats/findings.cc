@@ -50,8 +50,9 @@ health::Verdict judge_cluster(const metadata::View& view, const NodeMetrics& own
   health::Survey survey{.answers = {{.facts = facts_of(own)}}, .caller = fmt::format("node {}", self)};
   for (const auto& [id, node] : view.nodes()) {
     if (id == self || node.state == metadata::NodeState::kRemoved) continue;
-    const auto report = figures.reports.find(id);
-    if (report == figures.reports.end() || node.state == metadata::NodeState::kDown) {
+    const auto& reports = node.state == metadata::NodeState::kDown ? figures.reports_of_down : figures.reports;
+    const auto report = reports.find(id);
+    if (report == reports.end()) {
       survey.failures.push_back({.node = id});
     } else {
       survey.answers.push_back(

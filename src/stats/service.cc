@@ -131,6 +131,22 @@ io::Flow<std::map<NodeId, Answer>> Service::ask_all(Query query) {
   for (const auto& [id, node] : view->nodes()) {
     if (id != self_ && node.state == metadata::NodeState::kUp) nodes.push_back(id);
   }
+  co_return co_await ask_each(std::move(nodes), std::move(query));
+}
+
+/// Such a node runs, but takes no part in Raft, or is cut off from its leader.
+std::vector<NodeId> Service::down_but_reachable() const {
+  std::vector<NodeId> nodes;
+  const metadata::ViewPtr view = metadata_.view();
+  for (const health::LinkFacts& link : collector_.node().links) {
+    const metadata::NodeInfo* const node = view->find_node(link.peer);
+    const bool is_down = node != nullptr && node->state == metadata::NodeState::kDown;
+    if (is_down && link.state == LinkState::kUp) nodes.push_back(link.peer);
+  }
+  return nodes;
+}
+
+io::Flow<std::map<NodeId, Answer>> Service::ask_each(std::vector<NodeId> nodes, Query query) {
   const auto replies = co_await io::gather<Result<io::Message>>(
       nodes.size(), [&](std::size_t i, auto done) { call_(nodes[i], message_of(query), done); });
   std::map<NodeId, Answer> answers;
@@ -151,6 +167,9 @@ io::Flow<> Service::gather_figures() {
   query.set_report(true);
   const std::int64_t asked_ms = loop_.wall_ms();
   ClusterFigures figures = add_up(co_await ask_all(query));
+  if (std::vector<NodeId> down = down_but_reachable(); !down.empty()) {
+    figures.reports_of_down = add_up(co_await ask_each(std::move(down), query)).reports;
+  }
   figures.asked_ms = asked_ms;
   figures.answered_ms = loop_.wall_ms();
   figures_ = std::make_shared<const ClusterFigures>(std::move(figures));

@@ -43,6 +43,8 @@ struct ClusterFigures {
     }
   };
   std::map<NodeId, Report> reports = {};  ///< of the nodes that have answered, without their topics and groups
+  std::map<NodeId, Report> reports_of_down =
+      {};  ///< only for health: their figures are those of partitions they once led
   std::int64_t asked_ms = 0;
   std::int64_t answered_ms = 0;
   std::vector<float> rates = std::vector<float>(kNodeColumns);
@@ -73,6 +75,8 @@ class Service {
  private:
   io::Flow<Result<Answer>> answer(Query query);
   io::Flow<> respond(Query query, io::Reply reply);
+  io::Flow<std::map<NodeId, Answer>> ask_each(std::vector<NodeId> nodes, Query query);
+  std::vector<NodeId> down_but_reachable() const;
   io::Flow<> gather_figures();
 
   io::Loop& loop_;

@@ -101,6 +101,20 @@ TEST_F(Findings, PartitionsAreHiddenInTheMetricsOfANewerNodeToo) {
                                    "Node 1: 1 partition has a bad replica: it lags."));
 }
 
+TEST_F(Findings, ANodeThatIsMarkedDownAndAnswersTellsWhy) {
+  metadata::Command down;
+  down.mutable_set_node_state()->set_node_id(1);
+  down.mutable_set_node_state()->set_state(static_cast<std::uint32_t>(metadata::NodeState::kDown));
+  cluster_.apply(down);
+  NodeMetrics other;
+  other.raft.node_id = NodeId(1);
+  other.raft.leader_id = NodeId(9);
+  other.problems.add({ProblemKind::kRaftSuspended, "its disk is late", "Wait."});
+  figures_.reports_of_down[NodeId(1)] = report_;
+  figures_.reports_of_down[NodeId(1)].set_metrics(metrics_json(other));
+  EXPECT_THAT(texts(), ElementsAre("Node 1: its disk is late."));
+}
+
 TEST_F(Findings, TheCriticalOnesComeFirst) {
   cluster_.add_node(NodeId(2));
   own_.raft.leader_id.reset();
