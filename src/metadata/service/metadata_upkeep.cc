@@ -192,11 +192,7 @@ void MetadataCore::watch_leader() {
     leader_seen_ = now;
     return;
   }
-  if (leaderless_ || now - leader_seen_ < kLeaderTimeout) return;
-  if (!member_->metrics().suspended.empty()) {  // the others may have a leader
-    leader_seen_ = now;
-    return;
-  }
+  if (leaderless_ || now - leader_seen_ < kLeaderTimeout || !member_->metrics().suspended.empty()) return;
   leaderless_ = true;
   std::vector<std::string> silent;
   for (const raft::Member& member : member_->members()) {

@@ -65,15 +65,6 @@ TEST(Consensus, AFollowerThatLagsTooFarForTheLogGetsASnapshot) {
   for (int i = 0; i < 10; ++i) group.propose_and_wait();
 }
 
-TEST(Consensus, KeepsFewEntriesInMemoryWhenTheirBytesAreLimited) {
-  RaftGroup group(test_seed(),
-                  {.snapshot_threshold = 1'000, .snapshot_trailing = 1'000, .snapshot_trailing_bytes = 100});
-  group.start_voters(3);
-  GroupNode* leader = group.await_leader();
-  for (int i = 0; i < 300; ++i) group.propose_and_wait();
-  EXPECT_LT(leader->member->metrics().log_length, 150u);
-}
-
 TEST(Consensus, RestartsFromItsOwnSnapshotAndLog) {
   const std::uint64_t seed = test_seed();
   SCOPED_TRACE(fmt::format("seed {}", seed));

@@ -110,5 +110,14 @@ TEST(LargeSnapshots, ReachAMemberThatLagsAndOutliveACrashInTheMiddle) {
   group.expect_acknowledged_exactly_once(group.members_up());
 }
 
+TEST(Consensus, KeepsFewEntriesInMemoryWhenTheirBytesAreLimited) {
+  RaftGroup group(test_seed(),
+                  {.snapshot_threshold = 1'000, .snapshot_trailing = 1'000, .snapshot_trailing_bytes = 100});
+  group.start_voters(3);
+  GroupNode* leader = group.await_leader();
+  for (int i = 0; i < 300; ++i) group.propose_and_wait();
+  EXPECT_LT(leader->member->metrics().log_length, 150u);
+}
+
 }  // namespace
 }  // namespace walrus::raft::test

@@ -104,6 +104,7 @@ TEST_F(Findings, PartitionsAreHiddenInTheMetricsOfANewerNodeToo) {
 TEST_F(Findings, ANodeThatIsMarkedDownAndAnswersTellsWhy) {
   metadata::Command down;
   down.mutable_set_node_state()->set_node_id(1);
+  down.mutable_set_node_state()->set_disk_id(metadata::uuid_bytes(Uuid(1, 1)));
   down.mutable_set_node_state()->set_state(static_cast<std::uint32_t>(metadata::NodeState::kDown));
   cluster_.apply(down);
   NodeMetrics other;
