@@ -34,8 +34,16 @@ struct LongTcpInfo {
   std::uint32_t min_rtt_us;
 };
 
-void set_option(int descriptor, int level, int option, int value) {
-  ::setsockopt(descriptor, level, option, &value, sizeof value);
+bool set_option(int descriptor, int level, int option, int value) {
+  return ::setsockopt(descriptor, level, option, &value, sizeof value) == 0;
+}
+
+/// The forward allocation is below zero for moments.
+std::array<std::int32_t, SK_MEMINFO_VARS> memory_of(int descriptor) {
+  std::array<std::int32_t, SK_MEMINFO_VARS> info{};
+  socklen_t size = sizeof info;
+  ::getsockopt(descriptor, SOL_SOCKET, SO_MEMINFO, info.data(), &size);
+  return info;
 }
 
 }  // namespace
@@ -133,6 +141,8 @@ std::size_t Socket::read(std::span<char> buffer, Error& error) {
   const std::size_t size =
       tls_ ? take(tls_->read(buffer), error) : socket_.read_some(asio::buffer(buffer.data(), buffer.size()), error);
   moved_by_thread.received += size;
+  bytes_until_cap_ -= std::min(bytes_until_cap_, size);
+  if (bytes_until_cap_ == 0) cap_receive_buffer();
   return size;
 }
 
@@ -168,18 +178,31 @@ void Socket::limit_unsent(int bytes) { set_option(descriptor_, IPPROTO_TCP, TCP_
 /// The limit on unsent bytes leaves those in flight alone, so it does not slow a long link down.
 void Socket::limit_buffers(std::optional<std::size_t> bytes) {
   limit_unsent(static_cast<int>(bytes.value_or(0)));
-  if (!bytes) return set_option(descriptor_, SOL_SOCKET, SO_BUF_LOCK, 0);  // from Linux 5.14 on
+  const bool kernel_sizes_it = set_option(descriptor_, SOL_SOCKET, SO_BUF_LOCK, 0);  // from Linux 5.14 on
+  max_receive_buffer_ = bytes.value_or(SIZE_MAX);
+  if (bytes && !kernel_sizes_it) return fix_receive_buffer();
+  cap_receive_buffer();
+}
+
+/// A fixed size would also be the least, and let each client send that much before the node has read any of it. So the
+/// kernel goes on sizing the buffer, until it has grown beyond the limit.
+void Socket::cap_receive_buffer() {
+  bytes_until_cap_ = max_receive_buffer_ / 4;
+  if (std::cmp_greater_equal(memory_of(descriptor_)[SK_MEMINFO_RCVBUF], max_receive_buffer_)) fix_receive_buffer();
+}
+
+void Socket::fix_receive_buffer() {
+  bytes_until_cap_ = SIZE_MAX;
   tcp_info info{};
   socklen_t size = sizeof info;
   ::getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &size);
-  const int wanted = std::max(static_cast<int>(*bytes), kMinBufferedSegments * static_cast<int>(info.tcpi_advmss));
+  const int wanted =
+      std::max(static_cast<int>(max_receive_buffer_), kMinBufferedSegments * static_cast<int>(info.tcpi_advmss));
   set_option(descriptor_, SOL_SOCKET, SO_RCVBUF, wanted / 2);  // the kernel doubles it
 }
 
 std::size_t Socket::kernel_bytes() const {
-  std::array<std::int32_t, SK_MEMINFO_VARS> info{};  // the forward allocation is below zero for moments
-  socklen_t size = sizeof info;
-  ::getsockopt(descriptor_, SOL_SOCKET, SO_MEMINFO, info.data(), &size);
+  const auto info = memory_of(descriptor_);
   return static_cast<std::size_t>(
       std::max(info[SK_MEMINFO_RMEM_ALLOC] + info[SK_MEMINFO_WMEM_QUEUED] + info[SK_MEMINFO_FWD_ALLOC], 0));
 }
@@ -206,6 +229,15 @@ bool Socket::retransmits() const {
   tcp_info info{};
   socklen_t size = sizeof info;
   return ::getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &size) != 0 || info.tcpi_retransmits > 0;
+}
+
+/// Bytes that the kernel holds, and that cannot be read, have arrived after a gap.
+bool Socket::loses_packets() const {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (::getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 && info.tcpi_retrans > 0) return true;
+  Error error;
+  return memory_of(descriptor_)[SK_MEMINFO_RMEM_ALLOC] > 0 && socket_.available(error) == 0 && !error;
 }
 
 std::chrono::microseconds Socket::min_round_trip() const {

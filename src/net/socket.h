@@ -125,6 +125,8 @@ class Socket {
   int unacknowledged() const;
   /// TCP is sending bytes again that the other side has not acknowledged in time. Also true if that is not known.
   bool retransmits() const;
+  /// A packet in either direction was lost, and TCP has not made up for it yet.
+  bool loses_packets() const;
   /// The shortest that TCP has measured in the last minutes; zero if that is not known.
   std::chrono::microseconds min_round_trip() const;
   /// What all sockets of the calling thread have moved.
@@ -137,6 +139,8 @@ class Socket {
   bool other_side_has_ended() const;
 
  private:
+  void cap_receive_buffer();
+  void fix_receive_buffer();
   security::TlsSession::Start peek_start();
   std::size_t take(const security::Moved& moved, Error& error);
 
@@ -145,6 +149,8 @@ class Socket {
   std::atomic<int> descriptor_ = -1;  // of socket_ from start() to close(), for other threads
   bool awaiting_readable_ = false;
   bool awaiting_writable_ = false;
+  std::size_t max_receive_buffer_ = SIZE_MAX;
+  std::size_t bytes_until_cap_ = SIZE_MAX;  // to read before the next look at the buffer's size
   std::size_t written_bytes_ = 0;
 };
 

@@ -1,10 +1,12 @@
 // What many connections can cost together.
 #include <gtest/gtest.h>
+#include <sys/socket.h>
 
 #include <list>
 #include <string>
 
 #include "net/client/socket_buffers.h"
+#include "net/socket.h"
 #include "tests/harness/idle_threads.h"
 #include "tests/unit/net/raw_client.h"
 #include "tests/unit/net/session_server.h"
@@ -22,6 +24,25 @@ TEST(SocketBuffers, AreSharedEquallyAndRiseLaterThanTheyFall) {
   EXPECT_EQ(buffers.share(), 128 * limits::kKiB);
   EXPECT_TRUE(buffers.divide_among(0));
   EXPECT_EQ(buffers.share(), SocketBuffers::kUnlimited);
+}
+
+TEST(SocketBuffers, AShareIsALimitAndEnlargesNoBuffer) {
+  using boost::asio::ip::tcp;
+  boost::asio::io_context context;
+  tcp::acceptor acceptor(context, {boost::asio::ip::address_v4::loopback(), 0});
+  const RawClient client(acceptor.local_endpoint().port());
+  tcp::socket accepted = acceptor.accept();
+  const auto size = [descriptor = accepted.native_handle()] {
+    int bytes = 0;
+    socklen_t length = sizeof bytes;
+    ::getsockopt(descriptor, SOL_SOCKET, SO_RCVBUF, &bytes, &length);
+    return bytes;
+  };
+  const int at_first = size();
+  Socket socket(std::move(accepted));
+  socket.start();
+  socket.limit_buffers(4 * limits::kMiB);
+  EXPECT_EQ(size(), at_first);
 }
 
 TEST(SessionMemory, PartialFramesOfManyClientsWaitInTheirSockets) {
