@@ -129,6 +129,7 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   /// From now on the client has reply_timeout() to read some of its responses.
   void restart_reply_clock();
   ResponseReservation& response_reservation() { return response_reservation_; }
+  bool is_blocked() const { return blocked_; }
   LargeFrameReservation& large_frame() { return large_frame_; }
   bool open() const { return phase_ == Phase::kOpen; }
   bool closed() const { return phase_ == Phase::kClosed; }  ///< any thread

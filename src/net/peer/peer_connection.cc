@@ -290,6 +290,8 @@ bool PeerConnection::has_queue() {
   return has_queue_ = waits;
 }
 
+bool PeerConnection::loses_packets() const { return open_ && socket_->loses_packets(); }
+
 io::LinkBytes PeerConnection::bytes_of_thread() { return peer_bytes_of_thread; }
 
 void PeerConnection::tick() {

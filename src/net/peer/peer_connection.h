@@ -66,6 +66,7 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   bool is_backlogged();
   /// As io::Transport::has_queue().
   bool has_queue();
+  bool loses_packets() const;
   /// What all such connections of the calling thread have moved.
   static io::LinkBytes bytes_of_thread();
   /// Ids of the calls of which no byte has left; for on_closed.

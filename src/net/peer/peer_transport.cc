@@ -163,6 +163,11 @@ bool PeerTransport::has_queue(NodeId node) {
   return found != links_.end() && found->second->has_queue();
 }
 
+bool PeerTransport::loses_packets() const {
+  return std::ranges::any_of(links_, [](const auto& link) { return link.second->loses_packets(); }) ||
+         std::ranges::any_of(inbound_, [](const auto& inbound) { return inbound->connection->loses_packets(); });
+}
+
 io::LinkTraffic PeerTransport::traffic() const {
   return {.with_nodes = PeerConnection::bytes_of_thread(), .in_all = Socket::bytes_of_thread()};
 }
