@@ -102,6 +102,13 @@ class SimVolume final : public io::Disk {
       finish(direct_ ? volume_.transfer(bytes.size(), volume_.counts_.written_bytes) : volume_.world_.now(),
              [status, done = std::move(done)]() mutable { done(status); });
     }
+    /// Only the sync that follows costs the volume something.
+    bool async_allocate(std::uint64_t position, std::uint64_t size, io::Done done) override {
+      const bool grows = volume_.keeps_content_ && position + size > content_->size().value();
+      const Status status = grows ? content_->truncate(position + size) : Status();
+      finish(volume_.world_.now(), [status, done = std::move(done)]() mutable { done(status); });
+      return true;
+    }
     void async_write_back(std::uint64_t position, std::uint64_t size, io::Done done) override {
       finish(make_clean(position, size, Page::kDirty, volume_.counts_.written_bytes),
              [done = std::move(done)]() mutable { done({}); });

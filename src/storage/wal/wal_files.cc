@@ -298,11 +298,10 @@ WalFiles::SlotPtr WalFiles::make_slot() {
 void WalFiles::extend(const SlotPtr& slot) {
   const std::uint64_t target = slot == current_ ? current_target() : spare_target();
   std::uint64_t bytes = std::min<std::uint64_t>(round_up(target - slot->prewritten), sizeof zeros);
+  const bool has_time = wanted_ == 0 && available_bytes() >= limits::kWalPrewriteAheadBytes / 2;
   // With a weaker policy the WAL's own syncs must be the first to see a file's errors.
   const bool allocates = direct_sync_ && zeros_cost_more();
-  if (!allocates && wanted_ == 0 && available_bytes() >= limits::kWalPrewriteAheadBytes / 2) {
-    bytes = std::min(bytes, kGentleStepBytes);
-  }
+  if (has_time && !allocates) bytes = std::min(bytes, kGentleStepBytes);
   // On a nearly full volume the WAL grows only by what a waiting group needs, or to test whether there is space again.
   if (volume_ && volume_->available().bytes < bytes) {
     const bool replaces = current_ && current_->replaced && slot != current_ && slot->prewritten == 0;
@@ -311,7 +310,8 @@ void WalFiles::extend(const SlotPtr& slot) {
     if (bytes == 0) return;
   }
   extending_ = true;
-  if (!(allocates && allocate(slot, bytes))) write_zeros(slot, bytes);
+  const std::uint64_t zero_bytes = has_time ? std::min(bytes, kGentleStepBytes) : bytes;
+  if (!(allocates && allocate(slot, bytes, zero_bytes))) write_zeros(slot, zero_bytes);
 }
 
 /// Zeros take as much of the disk's bandwidth as the groups that follow, and save each group a commit of the journal.
@@ -320,13 +320,14 @@ bool WalFiles::zeros_cost_more() const {
 }
 
 /// If the allocation fails, the zeros either succeed or give the error: not every file system can allocate.
-bool WalFiles::allocate(const SlotPtr& slot, std::uint64_t bytes) {
-  return slot->file->async_allocate(slot->prewritten, bytes, guard_.wrap([this, slot, bytes](const Status& allocated) {
-    if (!allocated) return write_zeros(slot, bytes);
-    if (scheduler_) scheduler_->charge(io::DiskClass::kWal, io::DiskOperation::kSync, {.operations = 1});
-    slot->file->async_sync(
-        guard_.wrap([this, slot, bytes](Status synced) { extended(slot, bytes, std::move(synced)); }));
-  }));
+bool WalFiles::allocate(const SlotPtr& slot, std::uint64_t bytes, std::uint64_t zero_bytes) {
+  return slot->file->async_allocate(
+      slot->prewritten, bytes, guard_.wrap([this, slot, bytes, zero_bytes](const Status& allocated) {
+        if (!allocated) return write_zeros(slot, zero_bytes);
+        if (scheduler_) scheduler_->charge(io::DiskClass::kWal, io::DiskOperation::kSync, {.operations = 1});
+        slot->file->async_sync(
+            guard_.wrap([this, slot, bytes](Status synced) { extended(slot, bytes, std::move(synced)); }));
+      }));
 }
 
 void WalFiles::write_zeros(const SlotPtr& slot, std::uint64_t bytes) {

@@ -129,7 +129,7 @@ class WalFiles {
   SlotPtr make_slot();
   void extend(const SlotPtr& slot);
   bool zeros_cost_more() const;
-  bool allocate(const SlotPtr& slot, std::uint64_t bytes);
+  bool allocate(const SlotPtr& slot, std::uint64_t bytes, std::uint64_t zero_bytes);
   void write_zeros(const SlotPtr& slot, std::uint64_t bytes);
   void extended(const SlotPtr& slot, std::uint64_t bytes, Status status);
   void block(Error error);
