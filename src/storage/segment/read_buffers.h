@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <deque>
+#include <utility>
 
 #include "io/disk_queue.h"
 #include "io/loop.h"
@@ -18,8 +19,10 @@ class ReadBuffers {
  public:
   explicit ReadBuffers(std::size_t limit) : limit_(limit) {}
 
-  /// Runs `begin`, perhaps before the call returns. A read that exceeds the limit runs alone.
-  void reserve(io::DiskClass disk_class, std::size_t bytes, io::Task begin);
+  /// False when the read must wait(). One that exceeds the limit runs alone.
+  bool try_reserve(io::DiskClass disk_class, std::size_t bytes);
+  /// `begin` runs during a later release(), with the bytes reserved.
+  void wait(std::size_t bytes, io::Task begin) { waiting_.push_back({bytes, std::move(begin)}); }
   /// For each read that has begun, when the disk has finished it.
   void release(io::DiskClass disk_class, std::size_t bytes);
   std::size_t bytes() const { return consumer_bytes_ + background_bytes_; }
@@ -31,7 +34,7 @@ class ReadBuffers {
     std::size_t bytes;
     io::Task begin;
   };
-  void begin_those_that_fit();
+  bool fits(std::size_t bytes) const { return consumer_bytes_ == 0 || consumer_bytes_ + bytes <= limit_; }
 
   const std::size_t limit_;
   std::size_t consumer_bytes_ = 0;

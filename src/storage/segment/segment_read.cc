@@ -46,8 +46,9 @@ void SegmentRead::read_piece(std::size_t size) {
   WALRUS_ASSERT(location_.position < end_);
   size = std::max(needed_, std::clamp(size, kMin, limits::kSegmentReadBytes));
   size = static_cast<std::size_t>(std::min<std::uint64_t>(size, end_ - location_.position));
-  segment_->context_->read_buffers.reserve(class_, size,
-                                           [self = shared_from_this(), size] { self->queue_piece(size); });
+  ReadBuffers& buffers = segment_->context_->read_buffers;
+  if (buffers.try_reserve(class_, size)) return queue_piece(size);
+  buffers.wait(size, [self = shared_from_this(), size] { self->queue_piece(size); });
 }
 
 void SegmentRead::queue_piece(std::size_t size) {
@@ -99,6 +100,7 @@ void SegmentRead::on_piece(const Result<SharedBytes>& read, std::size_t wanted) 
 }
 
 Result<SegmentRead::Step> SegmentRead::take_batch(const SharedBytes& piece, std::size_t at) {
+  constexpr std::size_t kExpectedBatches = 64;  // at most; the first batch may be much smaller than the others
   const std::string_view bytes = piece.view().substr(at);
   const std::uint64_t left_in_file = end_ - location_.position;
   if (bytes.size() < std::min<std::uint64_t>(kBatchHeaderBytes, left_in_file)) {
@@ -119,6 +121,7 @@ Result<SegmentRead::Step> SegmentRead::take_batch(const SharedBytes& piece, std:
       return damaged(checked.error().detail);
     }
     if (!batches_.empty() && collected_ + header->size > max_bytes_) return Step::kDone;
+    if (batches_.empty()) batches_.reserve(std::min(bytes.size() / header->size, kExpectedBatches));
     batches_.push_back(piece.slice(at, header->size));
     collected_ += header->size;
   }
