@@ -32,6 +32,8 @@ constinit thread_local io::LinkBytes moved_by_thread;
 struct LongTcpInfo {
   std::array<std::uint32_t, 37> earlier_fields;
   std::uint32_t min_rtt_us;
+  std::array<std::uint32_t, 18> later_fields;
+  std::uint32_t rcv_ooopack;
 };
 
 bool set_option(int descriptor, int level, int option, int value) {
@@ -178,9 +180,23 @@ void Socket::limit_unsent(int bytes) { set_option(descriptor_, IPPROTO_TCP, TCP_
 /// The limit on unsent bytes leaves those in flight alone, so it does not slow a long link down.
 void Socket::limit_buffers(std::optional<std::size_t> bytes) {
   limit_unsent(static_cast<int>(bytes.value_or(0)));
-  const bool kernel_sizes_it = set_option(descriptor_, SOL_SOCKET, SO_BUF_LOCK, 0);  // from Linux 5.14 on
   max_receive_buffer_ = bytes.value_or(SIZE_MAX);
-  if (bytes && !kernel_sizes_it) return fix_receive_buffer();
+  if (!throttled_buffer_) let_kernel_size_receive_buffer();
+}
+
+void Socket::throttle_receiving(std::optional<std::size_t> bytes) {
+  if (bytes == throttled_buffer_) return;
+  if (!throttled_buffer_) unthrottled_buffer_ = static_cast<std::size_t>(memory_of(descriptor_)[SK_MEMINFO_RCVBUF]);
+  throttled_buffer_ = bytes;
+  fix_receive_buffer(std::min(bytes.value_or(unthrottled_buffer_), max_receive_buffer_));
+  // The kernel lowers its limit on the window with the buffer, but does not raise it again.
+  set_option(descriptor_, IPPROTO_TCP, TCP_WINDOW_CLAMP, memory_of(descriptor_)[SK_MEMINFO_RCVBUF]);
+  if (!bytes) let_kernel_size_receive_buffer();
+}
+
+void Socket::let_kernel_size_receive_buffer() {
+  const bool is_possible = set_option(descriptor_, SOL_SOCKET, SO_BUF_LOCK, 0);  // from Linux 5.14 on
+  if (!is_possible && max_receive_buffer_ != SIZE_MAX) return fix_receive_buffer(max_receive_buffer_);
   cap_receive_buffer();
 }
 
@@ -188,16 +204,16 @@ void Socket::limit_buffers(std::optional<std::size_t> bytes) {
 /// kernel goes on sizing the buffer, until it has grown beyond the limit.
 void Socket::cap_receive_buffer() {
   bytes_until_cap_ = max_receive_buffer_ / 4;
-  if (std::cmp_greater_equal(memory_of(descriptor_)[SK_MEMINFO_RCVBUF], max_receive_buffer_)) fix_receive_buffer();
+  if (std::cmp_greater_equal(memory_of(descriptor_)[SK_MEMINFO_RCVBUF], max_receive_buffer_))
+    fix_receive_buffer(max_receive_buffer_);
 }
 
-void Socket::fix_receive_buffer() {
+void Socket::fix_receive_buffer(std::size_t bytes) {
   bytes_until_cap_ = SIZE_MAX;
   tcp_info info{};
   socklen_t size = sizeof info;
   ::getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &size);
-  const int wanted =
-      std::max(static_cast<int>(max_receive_buffer_), kMinBufferedSegments * static_cast<int>(info.tcpi_advmss));
+  const int wanted = std::max(static_cast<int>(bytes), kMinBufferedSegments * static_cast<int>(info.tcpi_advmss));
   set_option(descriptor_, SOL_SOCKET, SO_RCVBUF, wanted / 2);  // the kernel doubles it
 }
 
@@ -238,6 +254,13 @@ bool Socket::loses_packets() const {
   if (::getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 && info.tcpi_retrans > 0) return true;
   Error error;
   return memory_of(descriptor_)[SK_MEMINFO_RMEM_ALLOC] > 0 && socket_.available(error) == 0 && !error;
+}
+
+std::uint32_t Socket::out_of_order_packets() const {
+  LongTcpInfo info{};
+  socklen_t size = sizeof info;
+  ::getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &size);
+  return info.rcv_ooopack;
 }
 
 std::chrono::microseconds Socket::min_round_trip() const {

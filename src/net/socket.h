@@ -113,6 +113,10 @@ class Socket {
   void limit_unsent(int bytes);
   /// Limits the kernel's buffer for each direction to about this size. Without one, the kernel chooses again.
   void limit_buffers(std::optional<std::size_t> bytes);
+  /// Overrides the size of the receive buffer, also below what the other side has been offered: the kernel then drops
+  /// what does not fit. Without a size, the buffer is as before.
+  void throttle_receiving(std::optional<std::size_t> bytes);
+  bool is_throttled() const { return throttled_buffer_.has_value(); }
   /// What the kernel's buffers hold now.
   std::size_t kernel_bytes() const;
   std::size_t tls_state_bytes() const { return tls_ ? tls_->state_bytes() : 0; }
@@ -127,6 +131,8 @@ class Socket {
   bool retransmits() const;
   /// A packet in either direction was lost, and TCP has not made up for it yet.
   bool loses_packets() const;
+  /// How many packets have arrived after a gap, as after a loss. Always 0 before Linux 5.4.
+  std::uint32_t out_of_order_packets() const;
   /// The shortest that TCP has measured in the last minutes; zero if that is not known.
   std::chrono::microseconds min_round_trip() const;
   /// What all sockets of the calling thread have moved.
@@ -139,8 +145,9 @@ class Socket {
   bool other_side_has_ended() const;
 
  private:
+  void let_kernel_size_receive_buffer();
   void cap_receive_buffer();
-  void fix_receive_buffer();
+  void fix_receive_buffer(std::size_t bytes);
   security::TlsSession::Start peek_start();
   std::size_t take(const security::Moved& moved, Error& error);
 
@@ -151,6 +158,8 @@ class Socket {
   bool awaiting_writable_ = false;
   std::size_t max_receive_buffer_ = SIZE_MAX;
   std::size_t bytes_until_cap_ = SIZE_MAX;  // to read before the next look at the buffer's size
+  std::optional<std::size_t> throttled_buffer_;
+  std::size_t unthrottled_buffer_ = 0;
   std::size_t written_bytes_ = 0;
 };
 

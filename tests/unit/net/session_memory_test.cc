@@ -26,7 +26,7 @@ TEST(SocketBuffers, AreSharedEquallyAndRiseLaterThanTheyFall) {
   EXPECT_EQ(buffers.share(), SocketBuffers::kUnlimited);
 }
 
-TEST(SocketBuffers, AShareIsALimitAndEnlargesNoBuffer) {
+TEST(SocketBuffers, NeitherAShareNorAPastThrottleChangesASmallBuffer) {
   using boost::asio::ip::tcp;
   boost::asio::io_context context;
   tcp::acceptor acceptor(context, {boost::asio::ip::address_v4::loopback(), 0});
@@ -42,6 +42,11 @@ TEST(SocketBuffers, AShareIsALimitAndEnlargesNoBuffer) {
   Socket socket(std::move(accepted));
   socket.start();
   socket.limit_buffers(4 * limits::kMiB);
+  EXPECT_EQ(size(), at_first);
+  socket.throttle_receiving(limits::kMiB / 4);
+  socket.limit_buffers(2 * limits::kMiB);
+  EXPECT_EQ(size(), limits::kMiB / 4);
+  socket.throttle_receiving(std::nullopt);
   EXPECT_EQ(size(), at_first);
 }
 
