@@ -130,6 +130,7 @@ Connection::Taken Connection::take(std::string_view& input) {
     has_waited_ = false;
     if (!session_.open()) return Taken::kBroken;
     session_.large_frame().on_taken();
+    session_.frame_turn().finish();
     if (key_ != kProduceKey && session_.responses().empty() && !input.empty()) {
       session_.schedule_turn();  // the request may have been expensive (all topics): serve other clients first
       return Taken::kBlocked;
@@ -177,9 +178,11 @@ std::size_t Connection::missing(std::string_view rest) const {
 }
 
 bool Connection::reserve_for_frame(std::size_t whole) {
-  if (!session_.large_frame().is_needed_for(whole)) return true;
-  const bool reads_in_flight = !session_.responses().empty() && key_ != kProduceKey;
-  return session_.large_frame().reserve(whole, !session_.output().empty() || reads_in_flight);
+  return session_.frame_turn().take(whole, [&] {
+    if (!session_.large_frame().is_needed_for(whole)) return true;
+    const bool reads_in_flight = !session_.responses().empty() && key_ != kProduceKey;
+    return session_.large_frame().reserve(whole, !session_.output().empty() || reads_in_flight);
+  });
 }
 
 // Requests.

@@ -73,7 +73,7 @@ void ShardThread::open_client_side(ThreadContext& context) {
                               .loop = &loop_,
                               .admission = &shard_->broker().admission(),
                               .fetch_reads = shard_->kafka().fetch_reads.get(),
-                              .peers_lose_packets = [this] { return transport_->loses_packets(); },
+                              .peers_are_congested = [this] { return transport_->is_congested(); },
                               .counters = shard_->counters()};
   options.limit_to(config.memory);
   sessions_ = std::make_unique<net::SessionGroup>(loop_.context(), options, context.connections);

@@ -60,6 +60,7 @@ Connection::Taken Connection::take(std::string_view& input) {
           return Taken::kBlocked;
         }
         session_.large_frame().on_taken();
+        session_.frame_turn().finish();
         // After a yield, the reply to this request schedules the next turn.
         if (std::exchange(yields_, false) && !input.empty()) return Taken::kBlocked;
         break;
@@ -71,9 +72,11 @@ Connection::Taken Connection::take(std::string_view& input) {
 bool Connection::reserve_for_frame(std::string_view input) {
   if (decoder_.skipping() || input.size() < protocol::kFrameHeaderBytes) return true;
   const std::size_t whole = input.size() + decoder_.missing(input);
-  if (!session_.large_frame().is_needed_for(whole - protocol::kFrameHeaderBytes)) return true;
-  const bool reads_in_flight = !session_.responses().empty() && verb_ && !protocol::is_write(*verb_);
-  return session_.large_frame().reserve(whole, !session_.output().empty() || reads_in_flight);
+  return session_.frame_turn().take(whole, [&] {
+    if (!session_.large_frame().is_needed_for(whole - protocol::kFrameHeaderBytes)) return true;
+    const bool reads_in_flight = !session_.responses().empty() && verb_ && !protocol::is_write(*verb_);
+    return session_.large_frame().reserve(whole, !session_.output().empty() || reads_in_flight);
+  });
 }
 
 // Requests.

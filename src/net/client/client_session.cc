@@ -26,6 +26,7 @@ ClientSession::ClientSession(SessionGroup& group, boost::asio::ip::tcp::socket s
       socket_(std::move(socket)),
       opening_(group, *this, socket_, tls),
       large_frame_(group, *this),
+      frame_turn_(group.frame_turns(), *this, socket_),
       response_reservation_(group, *this),
       throttle_(group.context(), group.options().bytes_per_second),
       accepted_(group.sweep_number()),
@@ -38,6 +39,7 @@ ClientSession::ClientSession(SessionGroup& group, boost::asio::ip::tcp::socket s
 void ClientSession::start() {
   socket_.start();
   if (group_.socket_share()) memory_.limit_socket_buffers();
+  frame_turn_.on_limit_change();
   await_readable();
 }
 
@@ -143,6 +145,7 @@ void ClientSession::take_requests(std::string_view& input) {
       return;
     case ClientProtocol::Taken::kBlocked:
       blocked_ = true;
+      if (admission_ && admission_->is_waiting()) group_.frame_turns().watch();
       return;
     case ClientProtocol::Taken::kBroken:
       end();
@@ -272,6 +275,7 @@ void ClientSession::close() {
   protocol_->on_closed();
   throttle_.cancel();
   large_frame_.release();
+  frame_turn_.give_back();
   memory_.release();
   if (admission_) admission_->leave();
   response_reservation_.release();

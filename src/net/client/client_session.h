@@ -34,6 +34,7 @@
 
 #include "base/counters.h"
 #include "net/client/client_protocol.h"
+#include "net/client/frame_turn.h"
 #include "net/client/input_buffer.h"
 #include "net/client/large_frame_reservation.h"
 #include "net/client/output_queue.h"
@@ -131,6 +132,7 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   ResponseReservation& response_reservation() { return response_reservation_; }
   bool is_blocked() const { return blocked_; }
   LargeFrameReservation& large_frame() { return large_frame_; }
+  FrameTurn& frame_turn() { return frame_turn_; }
   bool open() const { return phase_ == Phase::kOpen; }
   bool closed() const { return phase_ == Phase::kClosed; }  ///< any thread
   /// Nothing more is read, or the client sends no more. Any thread.
@@ -186,6 +188,7 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   OutputQueue output_;  // unsent responses
   std::size_t max_write_bytes_ = SIZE_MAX;
   LargeFrameReservation large_frame_;
+  FrameTurn frame_turn_;
   ResponseReservation response_reservation_;
   std::optional<WriteAdmission> admission_;
   SessionMemory memory_{group_, *this, socket_, input_, admission_};

@@ -3,45 +3,59 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/log.h"
+
 namespace walrus::net {
 
 FrameTurns::FrameTurns(Parts parts) : ByteBudget(SIZE_MAX), parts_(std::move(parts)) {}
 
 bool FrameTurns::try_take() {
   if (!try_reserve(1)) return false;
-  if (reserved_ > kMany && !timer_.armed() && parts_.loop != nullptr && parts_.peers_lose_packets) check_later();
+  if (reserved_ > kMany) watch();
   return true;
+}
+
+void FrameTurns::finish(std::size_t frame_bytes) {
+  if (is_limited()) {
+    finished_at_ = parts_.loop->turn_time();
+    finished_bytes_ += frame_bytes;
+  }
+  release(1);
+}
+
+void FrameTurns::watch() {
+  if (!timer_.armed() && parts_.loop != nullptr && parts_.peers_are_congested) check_later();
 }
 
 void FrameTurns::check_later() {
   timer_ = parts_.loop->after(kCheckInterval, [this] {
-    check();
-    if (reserved_ > kMany || allowed_ != SIZE_MAX) check_later();
+    if (allowed_ > kMany && parts_.clients_lose_packets() && parts_.peers_are_congested()) on_flood();
+    if (is_limited()) adjust_limit();
+    if (reserved_ > kMany || is_limited() || parts_.writers_wait()) check_later();
   });
 }
 
-void FrameTurns::check() {
-  const io::TimePoint now = parts_.loop->now();
-  const bool loses_packets = parts_.peers_lose_packets();
-  if (loses_packets && allowed_ > kMany && reserved_ > kMany && parts_.arriving_frames() > kMany) {
-    allowed_ = kFew;
-    changed_at_ = now;
-  }
-  if (allowed_ == SIZE_MAX) return;
-  // More frames would only wait in the node's memory, or for the link.
-  if (loses_packets || parts_.writers_wait()) full_at_ = now;
-  const bool has_room = now - std::max(full_at_, changed_at_) >= kDoublesAfter;
-  const bool is_stuck = now - std::max(finished_at_, changed_at_) >= kStuckAfter;
-  const bool is_needed = has_waiters() || is_exceeded();
-  if (!has_room && !is_stuck) return;
-  allowed_ = is_needed ? 2 * allowed_ : SIZE_MAX;
-  changed_at_ = now;
-  grant();
+void FrameTurns::on_flood() {
+  if (!is_limited()) log::info("clients flood this node's link, so a shard reads few of their requests at a time");
+  allowed_ = kFew;
+  changed_at_ = parts_.loop->now();
+  parts_.on_limit_change();
 }
 
-void FrameTurns::finish() {
-  if (allowed_ != SIZE_MAX) finished_at_ = parts_.loop->turn_time();
-  release(1);
+void FrameTurns::adjust_limit() {
+  parts_.end_silent_turns();
+  resumptions_.allow(kFew + finished_bytes_ / kBytesPerResumption);
+  finished_bytes_ %= kBytesPerResumption;
+  const io::TimePoint now = parts_.loop->now();
+  // More frames would only wait in the node's memory, or for the link.
+  if (parts_.writers_wait() || parts_.peers_are_congested()) full_at_ = now;
+  const bool has_room = now - std::max(full_at_, changed_at_) >= kDoublesAfter;
+  const bool is_stuck = has_waiters() && now - std::max(finished_at_, changed_at_) >= kStuckAfter;
+  if (!is_stuck && (!has_room || (!has_waiters() && resumptions_.has_waiters()))) return;
+  allowed_ = has_waiters() ? 2 * allowed_ : SIZE_MAX;
+  changed_at_ = now;
+  if (!is_limited()) parts_.on_limit_change();
+  grant();
 }
 
 }  // namespace walrus::net

@@ -1,10 +1,10 @@
-// Limits how many large frames a shard reads at a time, while they congest the node's link. TCP shares a link by
+// Limits how many frames a shard reads at a time, while its clients flood the node's link. TCP shares a link by
 // connection. So a hundred producers that send at once leave the other nodes next to nothing, and none of their own
 // requests is complete for seconds (docs/internals/adr/0079).
 //
-// Each large frame holds one unit of this budget. There is no limit until many frames arrive while the connections to
-// other nodes lose packets. Then few go on, and the rest stay in the sockets. The limit doubles while the node has room
-// for more, and ends when nobody waits. One thread.
+// Each incomplete frame holds one unit of this budget (frame_turn.h). There is no limit until many clients lose packets
+// while those of the other nodes are lost or late. Then all connections are paused, and resumed a few at a time. The
+// limit doubles while the node has room for more, and ends when nobody waits. One thread.
 #pragma once
 
 #include <chrono>
@@ -12,8 +12,10 @@
 #include <cstdint>
 #include <functional>
 
+#include "base/limits.h"
 #include "io/loop.h"
 #include "net/client/byte_budget.h"
+#include "net/client/fair_order.h"
 
 namespace walrus::net {
 
@@ -25,28 +27,55 @@ class FrameTurns final : public ByteBudget {
   static constexpr auto kDoublesAfter = std::chrono::milliseconds(500);
   /// Slow clients may hold all units. The limit doubles when no frame is finished for this long.
   static constexpr auto kStuckAfter = std::chrono::seconds(2);
+  /// Each check resumes kFew paused connections, and one more for this many bytes of frames: a faster link bears more.
+  static constexpr std::size_t kBytesPerResumption = 256 * limits::kKiB;
 
   struct Parts {
-    io::Loop* loop;                                ///< null: there is never a limit
-    std::function<bool()> peers_lose_packets;      ///< empty: the same
-    std::function<bool()> writers_wait;            ///< for the admission
-    std::function<std::size_t()> arriving_frames;  ///< those that hold a unit, and are incomplete
+    io::Loop* loop;                              ///< null: there is never a limit
+    std::function<bool()> peers_are_congested;   ///< empty: the same
+    std::function<bool()> clients_lose_packets;  ///< many of them, since the last call
+    std::function<bool()> writers_wait;          ///< for the admission
+    std::function<void()> on_limit_change;       ///< the limit has been cut to kFew, or has ended
+    std::function<void()> end_silent_turns;
   };
   explicit FrameTurns(Parts parts);
 
   /// False when the caller must wait().
   bool try_take();
-  /// Gives back the unit of a frame that has been taken.
-  void finish();
-  /// A frame that is still arriving should give its unit back, and wait.
-  bool is_exceeded() const { return reserved_ > allowed_; }
+  /// Gives back the unit of a frame that is complete.
+  void finish(std::size_t frame_bytes);
+  /// Looks for a flood from now on, for as long as there are many frames or writers wait.
+  void watch();
+  /// Cuts the limit to kFew.
+  void on_flood();
+  bool is_limited() const { return allowed_ != SIZE_MAX; }
+  /// A connection that the flood has paused waits here for one unit, and does not release it.
+  ByteBudget& resumptions() { return resumptions_; }
+  FairOrder& order() { return order_; }
 
  private:
+  class Resumptions final : public ByteBudget {
+   public:
+    Resumptions() : ByteBudget(0) {}
+    void allow(std::size_t count) {
+      reserved_ = 0;
+      allowed_ = count;
+      grant();
+    }
+
+   private:
+    bool fits(std::size_t units) const override { return reserved_ + units <= allowed_; }
+    std::size_t allowed_ = 0;
+  };
+
   bool fits(std::size_t units) const override { return reserved_ + units <= allowed_; }
   void check_later();
-  void check();
+  void adjust_limit();
 
   const Parts parts_;
+  FairOrder order_;
+  Resumptions resumptions_;
+  std::size_t finished_bytes_ = 0;  // that have not yet counted towards a resumption
   std::size_t allowed_ = SIZE_MAX;
   io::TimePoint changed_at_{};
   io::TimePoint full_at_{};

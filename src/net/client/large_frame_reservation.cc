@@ -1,6 +1,5 @@
 #include "net/client/large_frame_reservation.h"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -10,8 +9,6 @@
 namespace walrus::net {
 namespace {
 
-/// What a session can save up while it is idle, to go before those that are not.
-constexpr std::int64_t kSavedFrameBytes = 64 * limits::kKiB;
 /// While others wait, a frame of which no byte arrives for this long loses its reservation, and its connection.
 constexpr auto kSilentFrameTimeout = std::chrono::seconds(5);
 
@@ -22,10 +19,7 @@ bool LargeFrameReservation::is_needed_for(std::size_t bytes) const {
 }
 
 bool LargeFrameReservation::reserve(std::size_t whole, bool awaits_replies) {
-  return !waiting_ && reserve_memory(whole, awaits_replies) && take_turn(whole);
-}
-
-bool LargeFrameReservation::reserve_memory(std::size_t whole, bool awaits_replies) {
+  if (waiting_) return false;
   release_if_done();
   const bool is_delayed = session_.memory().is_delayed();
   if (whole <= bytes_ && (!taken_ || !(is_delayed || budget_->has_waiters()))) {
@@ -44,47 +38,23 @@ bool LargeFrameReservation::reserve_memory(std::size_t whole, bool awaits_replie
     enter(whole);
     return true;
   }
-  wait_for(*budget_, whole, whole, [this, whole] { enter(whole); });
+  place_ = group_.large_frame_order().after(place_, whole);
+  auto granted = [weak = session_.weak_from_this(), this, whole] {
+    const auto keep_alive = weak.lock();
+    return keep_alive && on_granted(whole);
+  };
+  budget_->wait(whole, std::move(granted), place_.rank());
+  waiting_ = true;
   return false;
 }
 
-bool LargeFrameReservation::take_turn(std::size_t whole) {
-  FrameTurns& turns = group_.frame_turns();
-  if (has_turn_ && turns.is_exceeded()) give_turn_back();
-  has_turn_ = has_turn_ || turns.try_take();
-  if (!has_turn_) wait_for(turns, 1, whole, [this] { has_turn_ = true; });
-  return has_turn_;
-}
-
-void LargeFrameReservation::finish_turn() {
-  has_turn_ = false;
-  group_.frame_turns().finish();
-}
-
-void LargeFrameReservation::give_turn_back() {
-  has_turn_ = false;
-  group_.frame_turns().release(1);
-}
-
-bool LargeFrameReservation::is_arriving() const { return has_turn_ && !session_.is_blocked(); }
-
-void LargeFrameReservation::wait_for(ByteBudget& budget, std::size_t units, std::size_t whole,
-                                     std::function<void()> granted) {
-  const std::int64_t start = std::max(rank_, group_.frame_rank() - kSavedFrameBytes);
-  rank_ = start + static_cast<std::int64_t>(whole);
-  const bool moves_rank = &budget != &group_.delayed_frames();
-  auto on_granted = [weak = session_.weak_from_this(), this, start, moves_rank, granted = std::move(granted)] {
-    const auto keep_alive = weak.lock();
-    if (!keep_alive) return false;
-    waiting_ = false;
-    if (session_.closed()) return false;
-    if (moves_rank) group_.frame_rank() = std::max(group_.frame_rank(), start);
-    granted();
-    session_.schedule_turn();  // the turn resumes reading
-    return true;
-  };
-  budget.wait(units, std::move(on_granted), start + std::min(static_cast<std::int64_t>(whole), kSavedFrameBytes));
-  waiting_ = true;
+bool LargeFrameReservation::on_granted(std::size_t bytes) {
+  waiting_ = false;
+  if (session_.closed()) return false;
+  if (budget_ == &group_.large_frames()) group_.large_frame_order().on_granted(place_);
+  enter(bytes);
+  session_.schedule_turn();  // the turn resumes reading
+  return true;
 }
 
 void LargeFrameReservation::enter(std::size_t bytes) {
@@ -104,12 +74,11 @@ void LargeFrameReservation::release_if_done() {
 }
 
 void LargeFrameReservation::release() {
-  if (has_turn_) give_turn_back();
   if (bytes_ > 0) budget_->release(std::exchange(bytes_, 0));
 }
 
 bool LargeFrameReservation::overdue(std::uint64_t last_read) const {
-  if (bytes_ == 0 || taken_ || waiting_ || !budget_->has_waiters()) return false;
+  if (bytes_ == 0 || taken_ || !budget_->has_waiters()) return false;
   if (group_.sweep_number() - last_read > group_.sweeps_in(kSilentFrameTimeout)) return true;
   const auto limit = group_.options().partial_frame_timeout +
                      std::chrono::milliseconds(1000 * session_.buffered_input().size() / limits::kSlowestLargeFrame);

@@ -11,8 +11,9 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <optional>
+
+#include "net/client/fair_order.h"
 
 namespace walrus::net {
 
@@ -37,12 +38,7 @@ class LargeFrameReservation {
     if (slot_ == slot) slot_.reset();
   }
   /// The frame has been parsed, and has left the input buffer.
-  void on_taken() {
-    taken_ = true;
-    if (has_turn_) finish_turn();
-  }
-  /// The frame has its turn (FrameTurns), and is incomplete.
-  bool is_arriving() const;
+  void on_taken() { taken_ = true; }
   /// The bytes that are reserved for a frame that is still in the input buffer.
   std::size_t awaited_bytes() const { return taken_ ? 0 : bytes_; }
   /// Restarts the frame's timeout when the session resumes reading after a wait.
@@ -56,25 +52,19 @@ class LargeFrameReservation {
   bool overdue(std::uint64_t last_read) const;
 
  private:
-  bool reserve_memory(std::size_t whole, bool awaits_replies);
-  bool take_turn(std::size_t whole);
-  void finish_turn();
-  void give_turn_back();
-  /// Waits for `units` of the budget by fair queueing. `granted` runs unless the session is closed by then.
-  void wait_for(ByteBudget& budget, std::size_t units, std::size_t whole, std::function<void()> granted);
   void enter(std::size_t bytes);
+  bool on_granted(std::size_t bytes);
 
   SessionGroup& group_;
   ClientSession& session_;
-  ByteBudget* budget_ = nullptr;   // of bytes_
-  std::int64_t rank_ = INT64_MIN;  // of its last wait
+  ByteBudget* budget_ = nullptr;  // of bytes_
+  FairOrder::Place place_;
   bool ends_at_admission_ = false;
   std::size_t bytes_ = 0;
   std::uint64_t since_ = 0;            // sweep in which the bytes were reserved, or reading last resumed
   bool taken_ = false;                 // the frame has been parsed
   std::optional<std::uint64_t> slot_;  // slot of the frame's response, while that is pending
-  bool has_turn_ = false;
-  bool waiting_ = false;  // for memory, or for its turn
+  bool waiting_ = false;               // waits for on_granted()
 };
 
 }  // namespace walrus::net

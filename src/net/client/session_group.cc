@@ -62,9 +62,7 @@ SessionGroup::SessionGroup(asio::io_context& context, SessionOptions options, st
       read_buffer_(limits::kClientReadBytes),
       large_frames_(options.max_large_frames_bytes),
       delayed_frames_(options.max_large_frames_bytes / 2),
-      frame_turns_({options.loop, options.peers_lose_packets,
-                    [writes = options.admission] { return writes != nullptr && writes->queue_since(); },
-                    [this] { return arriving_frames(); }}),
+      frame_turns_(FrameTurn::parts_for(options, sessions_)),
       socket_buffers_(options.max_socket_bytes),
       response_budget_(options.max_reply_bytes, options.max_stalled_reply_bytes, kMaxInProgressBytes,
                        options.fetch_reads),
@@ -120,11 +118,6 @@ void SessionGroup::change_charges(const SessionCharges& before, const SessionCha
   if (now.unsent == before.unsent) return;
   if (options_.fetch_reads != nullptr) options_.fetch_reads->set_budget_full(used_.unsent >= options_.max_reply_bytes);
   response_budget_.change_unsent(before.unsent, now.unsent);
-}
-
-std::size_t SessionGroup::arriving_frames() const {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(sessions_, [](const auto& session) { return session->large_frame().is_arriving(); }));
 }
 
 std::optional<std::size_t> SessionGroup::socket_share() const {

@@ -30,6 +30,7 @@
 #include "net/client/byte_budget.h"
 #include "net/client/client_protocol.h"
 #include "net/client/client_session.h"
+#include "net/client/fair_order.h"
 #include "net/client/frame_turns.h"
 #include "net/client/quota_usage.h"
 #include "net/client/response_budget.h"
@@ -69,7 +70,7 @@ struct SessionOptions {
   io::Loop* loop = nullptr;               ///< null: requests are not timed, and TLS handshakes are not paced
   io::Admission* admission = nullptr;     ///< of writes; outlives the group. Needs `loop`. Null: all are admitted
   io::FetchReads* fetch_reads = nullptr;  ///< outlives the group; may be null
-  std::function<bool()> peers_lose_packets = {};                      ///< for FrameTurns; may be empty
+  std::function<bool()> peers_are_congested = {};                     ///< for FrameTurns; may be empty
   std::shared_ptr<Counters> counters = std::make_shared<Counters>();  ///< of the loop; never null
 
   /// Sets all limits of memory.
@@ -145,8 +146,7 @@ class SessionGroup {
   ByteBudget& large_frames() { return large_frames_; }
   ByteBudget& delayed_frames() { return delayed_frames_; }
   FrameTurns& frame_turns() { return frame_turns_; }
-  /// In bytes: where the last turn in large_frames() began.
-  std::int64_t& frame_rank() { return frame_rank_; }
+  FairOrder& large_frame_order() { return large_frame_order_; }
   ResponseBudget& response_budget() { return response_budget_; }
   /// As ResponseBudget::wait().
   void wait_for_response_budget(std::size_t bytes, std::function<bool()> granted);
@@ -159,7 +159,6 @@ class SessionGroup {
   std::uint64_t sweeps_in(std::chrono::milliseconds time) const;
 
  private:
-  std::size_t arriving_frames() const;
   void divide_socket_buffers();
   void run_scheduled();
   void arm_sweep();
@@ -177,7 +176,7 @@ class SessionGroup {
   ByteBudget large_frames_;
   ByteBudget delayed_frames_;
   FrameTurns frame_turns_;
-  std::int64_t frame_rank_ = 0;
+  FairOrder large_frame_order_;
   SocketBuffers socket_buffers_;
   ResponseBudget response_budget_;
   std::unique_ptr<io::SlowLane> new_handshakes_;

@@ -290,7 +290,16 @@ bool PeerConnection::has_queue() {
   return has_queue_ = waits;
 }
 
-bool PeerConnection::loses_packets() const { return open_ && socket_->loses_packets(); }
+bool PeerConnection::is_congested() {
+  if (!open_) return false;
+  if (socket_->loses_packets()) return true;
+  measure_backlog();
+  if (delivered_ < probed_end_) return measured_at_ - probed_at_ > io::kLinkQueueDelay + socket_->min_round_trip();
+  if (delivered_ == written_ && queue_.empty()) std::ignore = send(PeerFrameKind::kOneWay, 0, {.type = peer::PING});
+  probed_end_ = delivered_ + 1;
+  probed_at_ = measured_at_;
+  return false;
+}
 
 io::LinkBytes PeerConnection::bytes_of_thread() { return peer_bytes_of_thread; }
 

@@ -66,7 +66,8 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   bool is_backlogged();
   /// As io::Transport::has_queue().
   bool has_queue();
-  bool loses_packets() const;
+  /// Packets are lost, or TCP has delivered nothing for long. An idle connection sends a PING for the next call.
+  bool is_congested();
   /// What all such connections of the calling thread have moved.
   static io::LinkBytes bytes_of_thread();
   /// Ids of the calls of which no byte has left; for on_closed.
@@ -129,6 +130,8 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   std::uint64_t timed_end_ = 0;     // has_queue() waits for the delivery of the bytes up to here
   io::TimePoint timed_since_{};
   bool has_queue_ = false;
+  std::uint64_t probed_end_ = 0;  // is_congested() waits for the delivery of the bytes up to here
+  io::TimePoint probed_at_{};
 
   io::Timer tick_;
   bool sent_since_tick_ = false;

@@ -74,7 +74,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   bool connected() const { return state_ == State::kReady; }
   bool is_backlogged() { return connected() && connection_->is_backlogged(); }
   bool has_queue() { return connected() && connection_->has_queue(); }
-  bool loses_packets() const { return connected() && connection_->loses_packets(); }
+  bool is_congested() { return connected() && connection_->is_congested(); }
   /// See io::Transport::diagnose().
   io::LinkDiagnosis diagnose();
 

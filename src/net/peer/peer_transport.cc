@@ -163,9 +163,9 @@ bool PeerTransport::has_queue(NodeId node) {
   return found != links_.end() && found->second->has_queue();
 }
 
-bool PeerTransport::loses_packets() const {
-  return std::ranges::any_of(links_, [](const auto& link) { return link.second->loses_packets(); }) ||
-         std::ranges::any_of(inbound_, [](const auto& inbound) { return inbound->connection->loses_packets(); });
+bool PeerTransport::is_congested() {
+  return std::ranges::any_of(links_, [](const auto& link) { return link.second->is_congested(); }) ||
+         std::ranges::any_of(inbound_, [](const auto& inbound) { return inbound->connection->is_congested(); });
 }
 
 io::LinkTraffic PeerTransport::traffic() const {

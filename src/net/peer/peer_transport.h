@@ -59,8 +59,8 @@ class PeerTransport final : public io::Transport {
   bool connected(NodeId node) const override;
   bool is_backlogged(NodeId node) override;
   bool has_queue(NodeId node) override;
-  /// Some connection from or to another node lacks a packet.
-  bool loses_packets() const;
+  /// As PeerConnection::is_congested(), for some connection from or to another node.
+  bool is_congested();
   io::LinkTraffic traffic() const override;
   io::LinkDiagnosis diagnose(NodeId node) override;
 

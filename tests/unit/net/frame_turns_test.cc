@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <list>
 #include <string>
 
@@ -21,87 +22,146 @@ class FrameTurnsTest : public testing::Test {
   FrameTurnsTest() {
     for (std::size_t i = 0; i < kFrames; ++i) EXPECT_TRUE(turns_.try_take());
   }
-  void congest() {
-    loses_packets_ = true;
+  void flood() {
+    clients_lose_ = peers_congested_ = true;
     world_.run_for(2 * FrameTurns::kCheckInterval);
-    while (turns_.is_exceeded()) {
-      turns_.release(1);
-      turns_.wait(1, [] { return true; });
-    }
+  }
+  void on_limit_change() {
+    ++limit_changes_;
+    if (!turns_.is_limited()) return;
+    turns_.release(kFrames);
+    for (std::size_t i = 0; i < kFrames; ++i) ask();
+  }
+  void ask() {
+    if (!turns_.try_take()) turns_.wait(1, [] { return true; });
   }
   /// Frames are finished, and their clients send the next.
   void serve_for(io::Duration time) {
     for (; time > 0s; time -= 100ms) {
-      turns_.finish();
-      if (!turns_.try_take()) turns_.wait(1, [] { return true; });
+      turns_.finish(10'000);
+      ask();
       world_.run_for(100ms);
     }
   }
 
   io::SimWorld world_{1};
-  bool loses_packets_ = false;
+  bool clients_lose_ = false;
+  bool peers_congested_ = false;
   bool writers_wait_ = false;
-  std::size_t arriving_ = kFrames;
-  FrameTurns turns_{{&world_.make_loop("shard"), [this] { return loses_packets_; }, [this] { return writers_wait_; },
-                     [this] { return arriving_; }}};
+  int limit_changes_ = 0;
+  FrameTurns turns_{{.loop = &world_.make_loop("shard"),
+                     .peers_are_congested = [this] { return peers_congested_; },
+                     .clients_lose_packets = [this] { return clients_lose_; },
+                     .writers_wait = [this] { return writers_wait_; },
+                     .on_limit_change = [this] { on_limit_change(); },
+                     .end_silent_turns = [] {}}};
 };
 
-TEST_F(FrameTurnsTest, AreUnlimitedUnlessManyFramesArriveWhilePacketsAreLost) {
-  world_.run_for(1s);
-  EXPECT_TRUE(turns_.try_take());
-  arriving_ = FrameTurns::kMany;
-  congest();
-  EXPECT_TRUE(turns_.try_take());
-  arriving_ = kFrames;
-  congest();
+TEST_F(FrameTurnsTest, AreUnlimitedUnlessBothClientsAndOtherNodesLosePackets) {
+  for (const bool only_clients : {true, false}) {
+    clients_lose_ = only_clients;
+    peers_congested_ = !only_clients;
+    world_.run_for(1s);
+    EXPECT_FALSE(turns_.is_limited());
+  }
+  flood();
   EXPECT_EQ(turns_.reserved(), FrameTurns::kFew);
 }
 
 TEST_F(FrameTurnsTest, StayFewWhileTheNodeIsFullAndGrowAfterwards) {
-  congest();
+  flood();
   serve_for(5s);
-  loses_packets_ = false;
+  peers_congested_ = false;
   writers_wait_ = true;
   serve_for(5s);
   EXPECT_EQ(turns_.reserved(), FrameTurns::kFew);
   writers_wait_ = false;
   serve_for(4s);
-  for (std::size_t i = 0; i < 10 * kFrames; ++i) ASSERT_TRUE(turns_.try_take());
+  EXPECT_FALSE(turns_.is_limited());
+  EXPECT_EQ(limit_changes_, 2);
 }
 
 TEST_F(FrameTurnsTest, GrowWhenSlowClientsHoldThemAll) {
-  congest();
+  flood();
   world_.run_for(FrameTurns::kStuckAfter + 100ms);
   EXPECT_EQ(turns_.reserved(), 2 * FrameTurns::kFew);
 }
 
-TEST(CongestedLink, LeavesLargeFramesInTheirSocketsAndServesAllInTheEnd) {
-  constexpr std::size_t kClients = 20;
-  io::SimWorld world(1);  // only the clock of the turns
-  SessionOptions options;
-  options.max_frame_bytes = limits::kMiB;
-  options.loop = &world.make_loop("shard");
-  options.peers_lose_packets = [] { return true; };
-  SessionServer server(options);
-  const auto turns_are = [&](std::size_t count) {
-    return server.wait_until([count](auto& s) { return s.group().frame_turns().reserved() == count; });
-  };
-  const std::string request = frame("PUT t " + std::string(80'000, 'x'));
-  std::list<RawClient> clients;
-  for (std::size_t i = 0; i < kClients; ++i) clients.emplace_back(server.port()).send(request.substr(0, 1'000));
-  ASSERT_TRUE(turns_are(kClients));
-  server.run([&](auto&) { world.run_for(2 * FrameTurns::kCheckInterval); });
-  for (RawClient& client : clients) client.send(request.substr(1'000, 1'000));
-  ASSERT_TRUE(turns_are(FrameTurns::kFew));
+TEST_F(FrameTurnsTest, ResumeFewConnectionsAtATimeAndLastUntilAllAre) {
+  constexpr std::size_t kPaused = 400;
+  flood();
+  peers_congested_ = false;
+  std::size_t resumed = 0;
+  for (std::size_t i = 0; i < kPaused; ++i) turns_.resumptions().wait(1, [&resumed] { return ++resumed > 0; });
+  world_.run_for(FrameTurns::kCheckInterval);
+  EXPECT_EQ(resumed, FrameTurns::kFew);
+  turns_.finish(3 * FrameTurns::kBytesPerResumption);
+  world_.run_for(FrameTurns::kCheckInterval);
+  EXPECT_EQ(resumed, 2 * FrameTurns::kFew + 3);
+  while (turns_.is_limited()) world_.run_for(FrameTurns::kCheckInterval);
+  EXPECT_EQ(resumed, kPaused);
+}
 
-  RawClient light(server.port());
+/// Real sockets, and a simulated clock for the turns.
+class FloodedLink : public testing::Test {
+ protected:
+  static constexpr std::size_t kClients = 20;
+
+  SessionOptions options() {
+    SessionOptions options;
+    options.max_frame_bytes = limits::kMiB;
+    options.loop = &world_.make_loop("shard");
+    options.peers_are_congested = [] { return false; };
+    return options;
+  }
+  void SetUp() override {
+    for (std::size_t i = 0; i < kClients; ++i) clients_.emplace_back(server_.port()).send(request_.substr(0, 1'000));
+    ASSERT_TRUE(turns_are(kClients));
+    server_.run([](auto& s) { s.group().frame_turns().on_flood(); });
+  }
+  bool turns_are(std::size_t count) {
+    return server_.wait_until([count](auto& s) { return s.group().frame_turns().reserved() == count; });
+  }
+  bool pass_time_until(const std::function<bool(FrameTurns&)>& holds) {
+    return server_.wait_until([&](auto& s) {
+      world_.run_for(FrameTurns::kCheckInterval);
+      return holds(s.group().frame_turns());
+    });
+  }
+
+  io::SimWorld world_{1};
+  SessionServer server_{options()};
+  const std::string request_ = frame("PUT t " + std::string(80'000, 'x'));
+  std::list<RawClient> clients_;
+};
+
+TEST_F(FloodedLink, LeavesLargeFramesInTheirSocketsAndServesAllInTheEnd) {
+  for (RawClient& client : clients_) client.send(request_.substr(1'000, 1'000));
+  ASSERT_TRUE(server_.wait_until([](auto& s) { return s.group().frame_turns().resumptions().has_waiters(); }));
+  RawClient light(server_.port());
   light.send(frame("PUT t x"));
   EXPECT_EQ(light.reply(), "OK");
-  clients.pop_front();
-  clients.pop_back();
-  for (RawClient& client : clients) client.send(request.substr(2'000));
-  for (RawClient& client : clients) EXPECT_EQ(client.reply(), "OK");
+
+  clients_.pop_front();
+  clients_.pop_back();
+  for (RawClient& client : clients_) client.send(request_.substr(2'000));
+  ASSERT_TRUE(pass_time_until([](FrameTurns& turns) { return !turns.is_limited(); }));
+  for (RawClient& client : clients_) EXPECT_EQ(client.reply(), "OK");
   EXPECT_TRUE(turns_are(0));
+}
+
+TEST_F(FloodedLink, TakesTheTurnOfASilentClient) {
+  RawClient& client = clients_.front();
+  client.send(request_.substr(1'000, 1'000));
+  ASSERT_TRUE(server_.wait_until([](auto& s) { return s.group().frame_turns().resumptions().has_waiters(); }));
+  server_.run([this](auto&) { world_.run_for(FrameTurns::kCheckInterval); });
+  server_.run([](auto&) {});  // the resumed session has run
+  client.send(request_.substr(2'000, 1'000));
+  ASSERT_TRUE(turns_are(1));
+  server_.run([this](auto&) { world_.run_for(2 * FrameTurns::kCheckInterval); });
+  EXPECT_TRUE(turns_are(0));
+  client.send(request_.substr(3'000));
+  EXPECT_EQ(client.reply(), "OK");
 }
 
 }  // namespace
