@@ -30,10 +30,10 @@ def limited_processors(cluster: Cluster) -> Iterator[None]:
 
 @contextlib.contextmanager
 def limited_links(cluster: Cluster) -> Iterator[None]:
-    """What each node sends, with the buffer of a switch."""
+    """What each node sends and what it receives, with the buffer of a switch."""
     with contextlib.ExitStack() as stack:
         for host in cluster.network.hosts:
-            inside = cluster.network.inside(host)
-            run(f"tc qdisc add dev eth0 root tbf rate {LINK_MBIT}mbit burst 128k latency 30ms", inside)
-            stack.callback(run, "tc qdisc delete dev eth0 root", inside)
+            for device, inside in ("eth0", cluster.network.inside(host)), (f"port{host}", []):
+                run(f"tc qdisc add dev {device} root tbf rate {LINK_MBIT}mbit burst 128k latency 30ms", inside)
+                stack.callback(run, f"tc qdisc delete dev {device} root", inside)
         yield
