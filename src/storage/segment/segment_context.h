@@ -2,6 +2,7 @@
 // thread only.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <string>
 
@@ -13,13 +14,15 @@
 #include "storage/promises/shard_promises.h"
 #include "storage/segment.h"
 #include "storage/segment/file_cache.h"
-#include "storage/segment/read_buffers.h"
+#include "storage/segment/read_budget.h"
 #include "storage/segment/read_cache.h"
 #include "storage/segment/segment_write.h"
 
 namespace walrus::storage {
 
 struct SegmentContext {
+  static constexpr std::size_t kMinReadFiles = 8;
+
   io::Disk& disk;
   io::Loop& loop;
   std::string directory;  ///< of the node
@@ -29,18 +32,20 @@ struct SegmentContext {
   ShardLengths lengths;
   std::shared_ptr<WriteBuffers> buffers = std::make_shared<WriteBuffers>();
   io::DiskQueue queue{loop, options.scheduler};
-  ReadBuffers read_buffers{options.max_read_buffer_bytes};
+  ReadBudget read_buffers{options.max_read_buffer_bytes};
+  ReadBudget read_files{std::max(options.max_segment_files / 8, kMinReadFiles)};
   ReadCache read_cache{loop, options.read_cache_bytes};
   Status takes_appends = {};           ///< ShardStore::refuse_appends()
   AppendObserver* observer = nullptr;  ///< ShardStore::observe_appends()
   bool gone = false;
 
-  MemoryAmounts memory() const { return {.disk_reads = read_buffers.bytes(), .read_cache = read_cache.bytes()}; }
+  MemoryAmounts memory() const { return {.disk_reads = read_buffers.in_use(), .read_cache = read_cache.bytes()}; }
   /// Also drops the reads that wait, which hold this context.
   void close() {
     gone = true;
     queue.close();
     read_buffers.clear();
+    read_files.clear();
     read_cache.clear();
   }
 };

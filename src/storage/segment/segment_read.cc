@@ -24,6 +24,17 @@ void SegmentRead::start_uncached() {
 }
 
 void SegmentRead::start() {
+  ReadBudget& files = segment_->context_->read_files;
+  if (files.try_reserve(class_, 1)) return open_and_read();
+  // Posted, since a read that fails at once would begin the next from within its own call.
+  files.wait(1, [self = shared_from_this()] {
+    self->segment_->context_->loop.post([self] {
+      if (!self->segment_->context_->gone) self->open_and_read();
+    });
+  });
+}
+
+void SegmentRead::open_and_read() {
   SegmentContext& context = *segment_->context_;
   const std::string& path = segment_->data_path_;
   auto file = uncached_ ? Result<FileCache::FilePtr>(context.disk.open(path, {.direct = true}, &context.loop))
@@ -46,7 +57,7 @@ void SegmentRead::read_piece(std::size_t size) {
   WALRUS_ASSERT(location_.position < end_);
   size = std::max(needed_, std::clamp(size, kMin, limits::kSegmentReadBytes));
   size = static_cast<std::size_t>(std::min<std::uint64_t>(size, end_ - location_.position));
-  ReadBuffers& buffers = segment_->context_->read_buffers;
+  ReadBudget& buffers = segment_->context_->read_buffers;
   if (buffers.try_reserve(class_, size)) return queue_piece(size);
   buffers.wait(size, [self = shared_from_this(), size] { self->queue_piece(size); });
 }
@@ -73,7 +84,7 @@ void SegmentRead::on_short_file() {
   }
   batches_.clear();
   collected_ = 0;
-  start();
+  open_and_read();
 }
 
 void SegmentRead::on_piece(const Result<SharedBytes>& read, std::size_t wanted) {
@@ -134,6 +145,7 @@ std::unexpected<Error> SegmentRead::damaged(const std::string& what) const {
 }
 
 void SegmentRead::finish(Status status) {
+  segment_->context_->read_files.release(class_, 1);
   if (!status && is_fault_of_file(status.error())) segment_->context_->options.on_read_error(segment_->key_);
   if (!status) return done_(fail(status.error()));
   segment_->read_ends_.add(location_);

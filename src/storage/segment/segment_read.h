@@ -17,6 +17,7 @@ class SegmentRead : public std::enable_shared_from_this<SegmentRead> {
   void start_uncached();
 
  private:
+  void open_and_read();
   void read_piece(std::size_t size);
   void queue_piece(std::size_t size);
   void on_short_file();

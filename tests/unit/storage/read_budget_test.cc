@@ -1,4 +1,4 @@
-// The limit on the memory of a shard's reads.
+// The limits on the memory and the open files of a shard's reads.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -33,7 +33,7 @@ class ReadsOfASlowDisk : public testing::Test {
   }
   std::size_t in_use() const { return store_.store->memory().disk_reads; }
 
-  test::SimStore store_{1, {.max_read_buffer_bytes = kLimit}};
+  test::SimStore store_{1, {.max_read_buffer_bytes = kLimit, .max_segment_files = 128}};
   std::uint64_t finished_ = 0;
 };
 
@@ -48,6 +48,12 @@ TEST_F(ReadsOfASlowDisk, WaitForTheirBuffersAndAllFinish) {
   EXPECT_GT(peak, kLimit / 2);
   EXPECT_LE(peak, kLimit);
   EXPECT_EQ(in_use(), 0U);
+}
+
+TEST_F(ReadsOfASlowDisk, HoldOnlyTheirShareOfOpenFiles) {
+  store_.disk->set_max_open_files(40);  // 16 for reads, and the rest for the store's other files
+  for (std::uint64_t i = 0; i < 100; ++i) begin_read(i % kBatches);
+  EXPECT_TRUE(store_.world.run_until([this] { return finished_ == 100; }, 60s));
 }
 
 TEST_F(ReadsOfASlowDisk, InTheBackgroundAreCountedAndKeepNoConsumerWaiting) {
