@@ -345,6 +345,7 @@ Metrics Consensus::metrics() const {
           .last_log_index = last_index(),
           .last_log_term = stored_.has_log() ? stored_.term_of(last_index()) : 0,
           .log_length = stored_.has_log() ? stored_.log().entries().size() : 0,
+          .log_memory_bytes = stored_.has_log() ? stored_.log().memory_bytes() : 0,
           .cluster_size = members_.size(),
           .snapshot_bytes = stored_.snapshot_bytes(),
           .suspended = stored_.damage().empty() ? suspended_ : stored_.damage(),

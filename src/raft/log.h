@@ -35,6 +35,7 @@ class Log {
   std::uint64_t term_of(std::uint64_t index) const;
   /// Payload bytes in memory.
   std::size_t bytes() const { return bytes_; }
+  std::size_t memory_bytes() const { return bytes_ + entries_.size() * sizeof(Entry); }
 
   /// Puts `entries` at first, first+1, …, in place of all entries from `first` on. REQUIRES: first_index() <= first <=
   /// last_index() + 1.

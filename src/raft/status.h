@@ -29,17 +29,18 @@ struct Metrics {
   std::optional<NodeId> voted_for;
   std::uint64_t last_log_index = 0;
   std::uint64_t last_log_term = 0;
-  std::uint64_t log_length = 0;      ///< entries in the log after the part that a snapshot replaced
-  std::uint64_t cluster_size = 0;    ///< members of the Raft configuration, whatever their role
-  std::vector<Peer> peers;           ///< filled on the leader only
-  std::uint64_t leader_changes = 0;  ///< terms with a leader that this node has seen, after the first
-  std::uint64_t snapshot_bytes = 0;  ///< of the newest snapshot
-  std::string suspended = {};        ///< why the member does not take part for now; empty when it does
-  bool stalled = false;              ///< it is suspended until its disk has caught up
-  bool writing = false;              ///< its files are behind its memory
-  bool damaged = false;              ///< it is suspended until the group gives it a new id
-  std::uint64_t mended_files = 0;    ///< damaged files that the member's start has replaced
-  std::vector<NodeId> awaited = {};  ///< nodes that it must hear from before it votes (restart_wait.h)
+  std::uint64_t log_length = 0;        ///< entries in the log after the part that a snapshot replaced
+  std::uint64_t log_memory_bytes = 0;  ///< what those entries take in memory
+  std::uint64_t cluster_size = 0;      ///< members of the Raft configuration, whatever their role
+  std::vector<Peer> peers;             ///< filled on the leader only
+  std::uint64_t leader_changes = 0;    ///< terms with a leader that this node has seen, after the first
+  std::uint64_t snapshot_bytes = 0;    ///< of the newest snapshot
+  std::string suspended = {};          ///< why the member does not take part for now; empty when it does
+  bool stalled = false;                ///< it is suspended until its disk has caught up
+  bool writing = false;                ///< its files are behind its memory
+  bool damaged = false;                ///< it is suspended until the group gives it a new id
+  std::uint64_t mended_files = 0;      ///< damaged files that the member's start has replaced
+  std::vector<NodeId> awaited = {};    ///< nodes that it must hear from before it votes (restart_wait.h)
 };
 
 }  // namespace walrus::raft

@@ -13,9 +13,10 @@
 namespace walrus::server {
 
 health::MemoryFacts MemoryMeter::facts(const Config& config, node::Node& node, std::size_t connections) const {
+  const std::uint64_t of_metadata = metadata::memory_of(*node.view()) + node.metadata().status().log_memory_bytes;
   MemoryAmounts used{.bucket_cache = node.bucket_counters().cache_bytes,
                      .cursor_caches = cursors::BatchCache::bytes_of_all(),
-                     .metadata = metadata::memory_of(*node.view()) / kMemoryPerMetadataByte,
+                     .metadata = of_metadata / kMemoryPerMetadataByte,
                      .key_map = node.cleaners().large_map_bytes};
   for (const MemoryAmounts& of_loop : std::views::values(loops_)) used += of_loop;
   const PoolBytes measured = bytes_by_pool(used);
