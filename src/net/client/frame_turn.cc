@@ -9,7 +9,7 @@
 namespace walrus::net {
 namespace {
 
-/// Clients lose packets if so many do, of the first kSampledClients that are sending.
+/// The link counts as lossy if kLossyClients of the first kSampledClients that are sending lose packets.
 constexpr std::size_t kLossyClients = 4;
 constexpr std::size_t kSampledClients = 32;
 
