@@ -45,8 +45,8 @@ int status_of(ErrorCode code) {
   if (is(kUnexpectedEnd)) return 412;
   if (is(kTooLarge)) return 413;
   if (is(kOffsetOutOfRange)) return 416;
-  if (is(kRaftNotInitialized, kNotLeader, kFenced, kTooManyProducers, kUnavailable, kOverloaded, kShuttingDown,
-         kTimedOut, kDetached)) {
+  if (is(kRaftNotInitialized, kNotLeader, kFenced, kTooManyProducers, kEarlierBatchesUnknown, kUnavailable, kOverloaded,
+         kShuttingDown, kTimedOut, kDetached)) {
     return 503;
   }
   if (is(kOutcomeUnknown)) return 504;

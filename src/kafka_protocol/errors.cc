@@ -76,6 +76,7 @@ KafkaError write_error(ErrorCode code) {
     case ErrorCode::kOverloaded:
     case ErrorCode::kTimedOut:
     case ErrorCode::kTooManyProducers:
+    case ErrorCode::kEarlierBatchesUnknown:
       return KafkaError::kNotEnoughReplicas;
     case ErrorCode::kRaftNotInitialized:
       return KafkaError::kLeaderNotAvailable;

@@ -37,6 +37,7 @@ constexpr bool is_verdict(ErrorCode code) {
     case ErrorCode::kDuplicate:
     case ErrorCode::kTooLarge:
     case ErrorCode::kTooManyProducers:
+    case ErrorCode::kEarlierBatchesUnknown:
     case ErrorCode::kInvalidTransactionState:
       return true;
     default:

@@ -54,13 +54,22 @@ Result<std::optional<Offset>> PartitionProducers::check(const ProducerStamp& sta
   WALRUS_ASSIGN(const std::uint64_t registered, registration(stamp));
   if (!owns_table()) WALRUS_TRY(load());
   const ProducerTable& known = snapshot_->table;
-  if (is_kafka_producer(stamp.id) && !known.knows(stamp.id)) WALRUS_TRY(evict_if_full());
+  if (is_kafka_producer(stamp.id) && !known.knows(stamp.id)) {
+    WALRUS_TRY(evict_if_full());
+    if (stamp.sequence != 0 && !forbids_gap) WALRUS_TRY(require_retry(stamp));
+  }
   auto found = known.check(stamp, records, registered);
   if (found || forbids_gap) return found;
   // A producer that has outlived such a break goes on after the missing batches, as an unknown one would.
   if (!known.skips_ahead_since(stamp, last_break(*context_.metadata.view(), segment_.partition))) return found;
   if (!is_kafka_producer(stamp.id)) return fail(ErrorCode::kUnknownProducer);
+  WALRUS_TRY(require_retry(stamp));
   return std::nullopt;
+}
+
+Status PartitionProducers::require_retry(const ProducerStamp& stamp) {
+  if (shard_.refused_starts().is_retry(segment_.partition, stamp, context_.loop.turn_time())) return {};
+  return fail(ErrorCode::kEarlierBatchesUnknown);
 }
 
 Result<ProducerTable*> PartitionProducers::load() {

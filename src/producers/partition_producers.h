@@ -29,8 +29,8 @@ class PartitionProducers {
   PartitionProducers(const PartitionProducers&) = delete;
   PartitionProducers& operator=(const PartitionProducers&) = delete;
 
-  /// As ProducerTable::check(); also the errors of load(), and kTooManyProducers. With `forbids_gap`, the batch may not
-  /// skip the sequences that were lost in a restore, or went to another site.
+  /// As ProducerTable::check(); also the errors of load(), kTooManyProducers and kEarlierBatchesUnknown. With
+  /// `forbids_gap`, the batch may not skip the sequences that were lost in a restore, or went to another site.
   Result<std::optional<Offset>> check(const ProducerStamp& stamp, std::uint32_t records, bool forbids_gap = false);
   /// Tells the shard how many Kafka producers the table has. To be called after a producer's batch was appended.
   void update_count();
@@ -61,6 +61,8 @@ class PartitionProducers {
   void take_table();
   /// Makes room for a Kafka producer that is not in the table.
   Status evict_if_full();
+  /// For a Kafka producer's batch whose predecessor the table lacks; see refused_starts.h.
+  Status require_retry(const ProducerStamp& stamp);
   bool waits_for_long() const {
     return replica_ && !snapshot_ && context_.loop.now() - loading_since_ >= kProblemAfter;
   }

@@ -10,8 +10,8 @@
 // table may begin only if it got its epoch later; an earlier one has to ask for a new epoch.
 //
 // Kafka producers (kafka_producer_ids.h) are kept separately, and have no horizon. A Kafka producer that is not in the
-// table may begin with any sequence, as in Kafka, so it must stay there for as long as it may send a batch again. The
-// table knows when each wrote last; its owner decides who is forgotten, within limits::kMaxKafkaProducers.
+// table may begin with any sequence (refused_starts.h), so it must stay there for as long as it may send a batch again.
+// The table knows when each wrote last; its owner decides who is forgotten, within limits::kMaxKafkaProducers.
 //
 // Pure. One thread.
 #pragma once

@@ -101,6 +101,7 @@ io::Flow<Result<std::string>> ShardProducers::encode_snapshot(PartitionId partit
 io::Flow<> ShardProducers::keep_maintaining() {
   for (;;) {
     co_await io::delay(context_.loop, kMaintenanceInterval + context_.metadata.view()->scan_interval());
+    refused_starts_.expire(context_.loop.now());
     co_await maintain();
   }
 }

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "producers/refused_starts.h"
 #include "producers/replica_producers.h"
 
 namespace walrus::peer {
@@ -32,6 +33,7 @@ class ShardProducers final : private storage::AppendObserver {
   const std::shared_ptr<ReplicaProducers>& replica(PartitionId partition);
   /// Kafka producers in the tables of the shard's leaders.
   std::size_t& led_kafka_producers() { return led_kafka_producers_; }
+  RefusedStarts& refused_starts() { return refused_starts_; }
   /// How long a Kafka producer is remembered while the shard has `count` of at most `limit`.
   io::Duration life_at(std::size_t count, std::size_t limit) const;
 
@@ -59,6 +61,7 @@ class ShardProducers final : private storage::AppendObserver {
   std::unordered_map<PartitionId, std::shared_ptr<ReplicaProducers>> replicas_;
   std::size_t led_kafka_producers_ = 0;
   std::size_t followed_kafka_producers_ = 0;  // as of the last maintain()
+  RefusedStarts refused_starts_{context_.memory.kafka_producers};
   bool stopped_ = false;
   Jobs jobs_{JobQueue(context_.loop), JobQueue(context_.loop)};
   io::FlowSet flows_;

@@ -41,6 +41,7 @@ class QuietProducersTest(DirectoryCase):
         self.lose(node)
         self.again(node, "--restore-from", self.bucket)
         self.assertEqual(self.send(node, 0), (0, 0))
+        self.assertEqual(self.send(node, 5), (NOT_ENOUGH_REPLICAS, -1), "the client may still have an earlier batch")
         self.assertEqual(self.send(node, 5), (0, 9), "the batches in between may have come after the checkpoint")
         self.assertEqual(self.send(node, 7), (OUT_OF_ORDER, -1))
 
@@ -83,7 +84,15 @@ class QuietProducersTest(DirectoryCase):
         client.create("t")
         self.assertEqual(client.produce("t", numbered(3, producer=8)[:-1] + b"!")[0], CORRUPT_MESSAGE)
         for producer in (7, 8):
-            self.assertEqual([client.produce("t", numbered(sequence, producer))[0] for sequence in (4, 3, 4)], [NOT_ENOUGH_REPLICAS, 0, 0])
+            self.assertEqual([client.produce("t", numbered(sequence, producer))[0] for sequence in (4, 3, 3, 4)],
+                             [NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS, 0, 0])
+
+    def test_no_second_batch_overtakes_a_first_one_that_went_to_another_node(self):
+        for number, node in enumerate(self.start_cluster(3)):
+            client = self.kafka(node)
+            client.create(f"t{number}", replicas=3)
+            self.assertEqual([client.produce(f"t{number}", numbered(sequence)) for sequence in (1, 0, 1)],
+                             [(NOT_ENOUGH_REPLICAS, -1), (0, 0), (0, 1)])
 
     def test_a_batch_waits_for_stalled_followers_as_long_as_it_asks_to(self):
         nodes = self.start_cluster(3)

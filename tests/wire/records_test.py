@@ -59,7 +59,7 @@ class OneNode(NodeCase):
         new, forgotten = (self.client.call(InitProducerId(None, 60000)).id for _ in range(2))
         self.assertEqual(produce(new, 0, acks=-1)[0], NOT_ENOUGH_REPLICAS)
         self.assertEqual(produce(new, 1, acks=1)[0], NOT_ENOUGH_REPLICAS)
-        self.assertEqual(produce(forgotten, 7, acks=1), (0, 0))
+        self.assertEqual([produce(forgotten, 7, acks=1) for _ in range(2)], [(NOT_ENOUGH_REPLICAS, -1), (0, 0)])
         self.assertEqual([produce(new, sequence, acks=1) for sequence in (0, 1)], [(0, 1), (0, 2)])
         # The same for a later batch. Only a gap that no retriable error explains is reported as one.
         self.assertEqual([produce(new, 2, acks=-1)[0], produce(new, 3, acks=1)[0]], [NOT_ENOUGH_REPLICAS] * 2)

@@ -152,7 +152,7 @@ public class Application {
       }
       send(producer, "table", 0, CLIENT + "-" + turn % 7, turn % 5 == 4 ? null : 100, null, null);
       Thread.sleep(250);
-      if (turn % 4 == 0) producer.flush();  // also after the first batches, which later ones could overtake at a new leader
+      if (turn % 4 == 3) producer.flush();
     }
     producer.flush();
   }

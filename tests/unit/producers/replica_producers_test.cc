@@ -198,6 +198,36 @@ TEST_F(LoneReplica, RefusesProducersAtTheBoundUntilOneCannotRetryAnyMore) {
   EXPECT_EQ(problem(), "");
 }
 
+TEST_F(LoneReplica, LetsNoSecondBatchOvertakeAFirstOneThatFailedAtAnotherLeader) {
+  EXPECT_EQ(write(1, 1), error_text(ErrorCode::kEarlierBatchesUnknown));
+  EXPECT_EQ(write(1, 0), "new");
+  EXPECT_EQ(write(1, 1), "new");
+}
+
+TEST_F(LoneReplica, LetsAForgottenProducerGoOnWithTheBatchThatItRetries) {
+  EXPECT_EQ(write(1, 101), error_text(ErrorCode::kEarlierBatchesUnknown));
+  EXPECT_EQ(write(1, 100), error_text(ErrorCode::kEarlierBatchesUnknown));
+  EXPECT_EQ(write(2, 100), error_text(ErrorCode::kEarlierBatchesUnknown));
+  append("x");
+  roll();
+  settle();
+  EXPECT_EQ(write(1, 100), "new");
+  EXPECT_EQ(write(1, 101), "new");
+}
+
+TEST(RefusedStarts, RemembersALimitedNumberOfBatchesForALimitedTime) {
+  RefusedStarts starts(2);
+  io::TimePoint now{};
+  const auto is_retry = [&](std::uint32_t sequence) { return starts.is_retry(PartitionId(1), {{}, 0, sequence}, now); };
+  for (std::uint32_t sequence = 1; sequence <= 5; ++sequence) EXPECT_FALSE(is_retry(sequence));
+  EXPECT_TRUE(is_retry(3));
+  EXPECT_FALSE(is_retry(2));
+  starts.expire(now += limits::kKafkaProducerRetryTime);
+  EXPECT_TRUE(is_retry(5));
+  starts.expire(now += limits::kKafkaProducerRetryTime);
+  EXPECT_FALSE(is_retry(5));
+}
+
 TEST_F(LoneReplica, HasAFewPlacesWhenOtherTopicsFillTheShard) {
   shard_->led_kafka_producers() = kLargestMemory.kafka_producers;
   for (std::uint64_t id = 0; id < limits::kMinKafkaProducers; ++id) ASSERT_EQ(write(id), "new");
