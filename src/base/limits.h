@@ -82,6 +82,8 @@ inline constexpr std::uint32_t kMaxAttempts = 1'000;  ///< of one record, before
 inline constexpr std::size_t kMaxHttpConnections = 1'024;
 /// The last free connections serve only health checks and /metrics.
 inline constexpr std::size_t kMonitoringConnections = 64;
+/// The client port, which walrus-cli uses, takes this many connections even if Kafka's clients have reached the limit.
+inline constexpr std::size_t kOperatorConnections = 8;
 inline constexpr std::size_t kMaxHttpHeadBytes = 16 * kKiB;
 inline constexpr std::size_t kMaxHttpRecordsBytes = 24 * kMiB;     ///< of a body with records
 inline constexpr std::size_t kMaxHttpParametersBytes = 64 * kKiB;  ///< of any other body

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/limits.h"
 #include "base/log.h"
 #include "node/node_table.h"
 #include "server/copy_guard.h"
@@ -177,6 +178,7 @@ void Server::open_ports() {
   const std::size_t refused = divide_files(disk_.max_open_files(), config_.shards).refused;
   listener_ =
       std::make_unique<net::Listener>(std::move(client_port_), std::move(text), connections_, client_limit, refused);
+  listener_->guarantee_connections(limits::kOperatorConnections);
   for (std::size_t i = 0; i < kafka_listeners_.size(); ++i) {
     const KafkaListener& listener = kafka_listeners_[i];
     std::vector<net::Listener::Shard> kafka;

@@ -49,6 +49,9 @@
 
 namespace walrus::net {
 
+/// Each open connection of a port holds a copy, so its use count tells the Listener how many there are.
+using PortToken = std::shared_ptr<const char>;
+
 class SessionGroup;
 
 class ClientSession final : public std::enable_shared_from_this<ClientSession> {
@@ -84,6 +87,7 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   std::uint64_t id() const { return id_; }
   ConnectionInfo describe() const;
   std::size_t registry_index = 0;
+  PortToken port_token;
 
   // For the protocol and the reservations.
   ResponseQueue& responses() { return responses_; }

@@ -26,7 +26,8 @@ void Listener::start() {
 }
 
 void Listener::deal(AcceptedSocket accepted) {
-  const std::size_t open = count_->open.load(std::memory_order_relaxed);
+  const auto of_this_port = static_cast<std::size_t>(token_.use_count() - 1);
+  const std::size_t open = of_this_port < guaranteed_ ? of_this_port : count_->open.load(std::memory_order_relaxed);
   if (open >= max_connections_) {
     log_refusal(fmt::format("new connections to port {} are refused: the limit is {}", port(), max_connections_));
   }
@@ -35,11 +36,12 @@ void Listener::deal(AcceptedSocket accepted) {
   if (open >= max_connections_) refusal = Error{ErrorCode::kOverloaded, "too many connections"};
   count_->open.fetch_add(1, std::memory_order_relaxed);
   const Shard& shard = shards_[next_++ % shards_.size()];
-  boost::asio::post(shard.sessions->context(), [shard, refusal = std::move(refusal),
-                                                accepted = std::move(accepted)]() mutable {
-    SessionGroup& sessions = *shard.sessions;
-    sessions.adopt(std::move(accepted).take(sessions.context()), shard.make_protocol, std::move(refusal), shard.tls);
-  });
+  boost::asio::post(shard.sessions->context(),
+                    [shard, refusal = std::move(refusal), token = token_, accepted = std::move(accepted)]() mutable {
+                      SessionGroup& sessions = *shard.sessions;
+                      sessions.adopt(std::move(accepted).take(sessions.context()), shard.make_protocol,
+                                     std::move(refusal), shard.tls, std::move(token));
+                    });
 }
 
 }  // namespace walrus::net

@@ -31,6 +31,8 @@ class Listener {
   void start();
   void stop() { acceptor_->stop(); }
   void set_max_connections(std::size_t max) { max_connections_ = max; }
+  /// The port may have `count` connections even if those of other ports have reached the limit, which they share.
+  void guarantee_connections(std::size_t count) { guaranteed_ = count; }
   std::uint16_t port() const { return acceptor_->port(); }
 
  private:
@@ -41,6 +43,8 @@ class Listener {
   std::shared_ptr<ConnectionCount> count_;
   std::size_t max_connections_;
   const std::size_t max_refused_;
+  std::size_t guaranteed_ = 0;
+  const PortToken token_ = std::make_shared<const char>();
   std::size_t next_ = 0;
 };
 

@@ -80,12 +80,13 @@ SessionGroup::~SessionGroup() {
 }
 
 void SessionGroup::adopt(asio::ip::tcp::socket socket, const MakeProtocol& make_protocol, std::optional<Error> refusal,
-                         const TlsPort* tls) {
+                         const TlsPort* tls, PortToken token) {
   const auto session = std::make_shared<ClientSession>(*this, std::move(socket), tls);
   std::unique_ptr<ClientProtocol> protocol = make_protocol(*this, *session);
   if (const Status admitted = protocol->admit(); !admitted) refusal = admitted.error();
   session->set_protocol(std::move(protocol));
   session->registry_index = sessions_.size();
+  session->port_token = std::move(token);
   sessions_.push_back(session);
   if (stopped_) {
     session->close();
@@ -105,6 +106,7 @@ void SessionGroup::remove(ClientSession& session) {
   sessions_[index]->registry_index = index;
   sessions_.pop_back();
   count_->open.fetch_sub(1, std::memory_order_relaxed);
+  session.port_token = nullptr;
   finish_stop();
 }
 

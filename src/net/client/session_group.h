@@ -94,7 +94,7 @@ class SessionGroup {
   /// Takes over a connection that `count` already includes. With a `refusal` the client gets that error and is closed.
   /// `tls` is the port's TLS context, or null; it outlives the group.
   void adopt(boost::asio::ip::tcp::socket socket, const MakeProtocol& make_protocol, std::optional<Error> refusal = {},
-             const TlsPort* tls = nullptr);
+             const TlsPort* tls = nullptr, PortToken token = {});
 
   /// Completes the requests in flight, for `timeout` at most, closes all sessions, then runs `stopped`. It does not
   /// wait for a client that reads nothing. Clients may send for another limits::kGoodbyeTime: the errors tell them

@@ -173,6 +173,21 @@ TEST(SessionLimits, AConnectionTooManyIsToldSo) {
   EXPECT_EQ(first.ask("GET a"), "OK a");
 }
 
+TEST(SessionLimits, APortKeepsItsGuaranteedConnectionsWhenOtherPortsAreAtTheLimit) {
+  SessionServer server({}, 10);
+  server.run([](auto& s) {
+    s.listener().guarantee_connections(1);
+    return s.count().open += 1'000;
+  });
+  {
+    RawClient first(server.port());
+    EXPECT_EQ(first.ask("GET a"), "OK a");
+    EXPECT_TRUE(RawClient(server.port()).closed_by_server());
+  }
+  ASSERT_TRUE(server.wait_until([](auto& s) { return s.open_connections() == 1'000; }));
+  EXPECT_EQ(RawClient(server.port()).ask("GET a"), "OK a");
+}
+
 TEST(SessionLimits, ThousandsOfIdleConnectionsHoldNoBuffers) {
   SessionServer server(impatient());
   std::vector<RawClient> clients;

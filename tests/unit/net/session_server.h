@@ -90,6 +90,8 @@ class SessionServer {
 
   std::uint16_t port() const { return listener_->port(); }
   FakeSink& sink() { return sink_; }
+  Listener& listener() { return *listener_; }
+  ConnectionCount& count() { return *count_; }
   SessionGroup& group() { return *group_; }
   std::size_t open_connections() const { return count_->open; }
 
