@@ -34,6 +34,7 @@ struct LongTcpInfo {
   std::uint32_t min_rtt_us;
   std::array<std::uint32_t, 18> later_fields;
   std::uint32_t rcv_ooopack;
+  std::uint32_t snd_wnd;
 };
 
 bool set_option(int descriptor, int level, int option, int value) {
@@ -261,6 +262,14 @@ std::uint32_t Socket::out_of_order_packets() const {
   socklen_t size = sizeof info;
   ::getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &size);
   return info.rcv_ooopack;
+}
+
+bool Socket::waits_for_reader() const {
+  constexpr std::uint32_t kSmallWindowBytes = 4'096;
+  LongTcpInfo info{};
+  socklen_t size = sizeof info;
+  return ::getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 && size == sizeof info &&
+         info.snd_wnd < kSmallWindowBytes;
 }
 
 std::chrono::microseconds Socket::min_round_trip() const {

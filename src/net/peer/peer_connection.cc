@@ -283,7 +283,7 @@ bool PeerConnection::is_backlogged() {
 
 bool PeerConnection::has_queue() {
   // TCP delays the acknowledgement of a few bytes on an idle link, too.
-  const bool waits = is_backlogged() && delivered_ + kMinBacklogBytes <= timed_end_;
+  const bool waits = is_backlogged() && delivered_ + kMinBacklogBytes <= timed_end_ && !socket_->waits_for_reader();
   if (waits && measured_at_ - timed_since_ < io::kLinkQueueDelay + socket_->min_round_trip()) return has_queue_;
   timed_end_ = written_ + queued_bytes_;
   timed_since_ = measured_at_;
