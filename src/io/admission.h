@@ -150,6 +150,11 @@ class Admission final : public Stage {
   std::optional<TimePoint> queue_since() const { return queue_since_; }
   /// Senders have had to wait for longer than a window takes to grow.
   bool is_overloaded() const { return queue_since_ && loop_.now() - *queue_since_ >= limits::kSlowAfter; }
+  /// Senders wait before they can ask for admission, since the node's link has no room for their requests.
+  void note_senders_behind_link() { behind_link_at_ = loop_.now(); }
+  bool has_senders_behind_link() const {
+    return behind_link_at_ && loop_.now() - *behind_link_at_ < limits::kSlowAfter;
+  }
   /// `began` runs when queue_since() gets a value.
   void on_queue(std::function<void()> began) { on_queue_ = std::move(began); }
   /// The bytes a second that the senders have had in the last seconds, by their names.
@@ -203,6 +208,7 @@ class Admission final : public Stage {
   std::vector<Sender*> senders_;
   std::size_t next_to_check_ = 0;  // of senders_
   std::optional<TimePoint> queue_since_;
+  std::optional<TimePoint> behind_link_at_;
   TimePoint queued_at_{};  // when a sender was last seen waiting
   TimePoint counted_since_ = loop_.now();
   std::map<std::string, std::uint64_t> recent_bytes_of_gone_;  // of senders that have left, by name

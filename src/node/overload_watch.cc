@@ -41,7 +41,7 @@ OverloadWatch::~OverloadWatch() {
 void OverloadWatch::tick(bool is_late) {
   parts_.admission.fade_rates();
   is_late_ = is_late;
-  if (is_late) begin_sampling();
+  if (waits_outside_admission()) begin_sampling();
 }
 
 bool OverloadWatch::is_in_overload() const {
@@ -62,7 +62,7 @@ void OverloadWatch::sample_later() {
       kMinSampleInterval + std::chrono::microseconds(loop_.random() % kSampleSpreadMicroseconds);
   timer_ = loop_.after(interval, [this, due = loop_.now() + interval] {
     sample(loop_.now() - due);
-    if (parts_.admission.queue_since() || is_late_) sample_later();
+    if (parts_.admission.queue_since() || waits_outside_admission()) sample_later();
   });
 }
 
@@ -70,14 +70,14 @@ void OverloadWatch::sample_later() {
 void OverloadWatch::sample(io::Duration lateness) {
   const auto note = [](double& share, bool is_full) { share += kSampleWeight * ((is_full ? 1 : 0) - share); };
   const bool is_late = lateness >= kLateTimer;
-  if (parts_.admission.is_overloaded() || is_late_) {
+  if (parts_.admission.is_overloaded() || waits_outside_admission()) {
     overloaded_at_ = loop_.now();
     parts_.node->note(loop_.now());
   }
   note(full_.processor, is_late);
   note(full_.memory, parts_.admission.lacks_memory());
   note(full_.disk, !is_late && parts_.disk_has_queue());
-  note(full_.network, !is_late && parts_.link_has_queue());
+  note(full_.network, !is_late && (parts_.admission.has_senders_behind_link() || parts_.link_has_queue()));
 }
 
 void OverloadWatch::report(Problems& problems) const {

@@ -1,5 +1,5 @@
 // Tells the operator when a shard's writers have had to wait for a while: which resource is full, and who writes most.
-// It samples the resources only while the shard's admission has a queue, or its loop is late: with a full processor,
+// It samples the resources only while the shard's admission has a queue, its loop is late, or its link is flooded: then
 // writers may wait in their sockets without any other queue. Loop thread of the shard.
 #pragma once
 
@@ -39,6 +39,7 @@ class OverloadWatch {
     double memory = 0;
   };
 
+  bool waits_outside_admission() const { return is_late_ || parts_.admission.has_senders_behind_link(); }
   void begin_sampling();
   bool is_in_overload() const;
   void sample_later();

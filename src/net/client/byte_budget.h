@@ -27,6 +27,7 @@ class ByteBudget {
   void release(std::size_t bytes);
 
   std::size_t reserved() const { return reserved_; }
+  std::size_t waiters() const { return waiters_.size(); }
   bool has_waiters() const { return !waiters_.empty(); }
 
  protected:

@@ -16,14 +16,21 @@ class FairOrder {
   struct Place {
     std::int64_t start = INT64_MIN;
     std::int64_t bytes = 0;
-    /// For ByteBudget::wait(). Of frames with the same start, a small one goes first.
-    std::int64_t rank() const { return start + std::min(bytes, kSavedBytes); }
+    bool is_saved_up = false;  ///< its connection has taken less than its share, by at least this frame
+    /// For ByteBudget::wait(). A frame that is saved up goes first, also before those left over from earlier rounds. Of
+    /// other frames with the same start, a small one goes first.
+    std::int64_t rank() const { return is_saved_up ? INT64_MIN : start + std::min(bytes, kSavedBytes); }
   };
 
   Place after(const Place& last, std::size_t bytes) const {
-    return {std::max(last.start + last.bytes, now_ - kSavedBytes), static_cast<std::int64_t>(bytes)};
+    const std::int64_t start = std::max(last.start + last.bytes, now_ - kSavedBytes);
+    const auto size = static_cast<std::int64_t>(bytes);
+    return {.start = start, .bytes = size, .is_saved_up = start + size <= now_};
   }
-  void on_granted(const Place& place) { now_ = std::max(now_, place.start); }
+  /// All connections earn their share of the frame. Otherwise a light one would earn nothing during a long round.
+  void on_granted(const Place& place, std::size_t still_waiting) {
+    now_ = std::max(now_ + place.bytes / static_cast<std::int64_t>(still_waiting + 1), place.start);
+  }
 
  private:
   /// What a connection can save up while it is idle, to go before those that are not.

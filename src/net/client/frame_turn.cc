@@ -40,7 +40,11 @@ FrameTurns::Parts FrameTurn::parts_for(const SessionOptions& options,
           .clients_lose_packets = clients_lose_packets,
           .writers_wait = [writes = options.admission] { return writes != nullptr && writes->queue_since(); },
           .on_limit_change = for_all(&FrameTurn::on_limit_change),
-          .end_silent_turns = for_all(&FrameTurn::end_if_silent)};
+          .end_silent_turns = for_all(&FrameTurn::end_if_silent),
+          .on_waiters =
+              [writes = options.admission] {
+                if (writes != nullptr) writes->note_senders_behind_link();
+              }};
 }
 
 bool FrameTurn::await_resumption(std::size_t whole) {
@@ -83,7 +87,7 @@ void FrameTurn::resume() {
 }
 
 void FrameTurn::begin_after_wait() {
-  turns_.order().on_granted(place_);
+  turns_.order().on_granted(place_, turns_.waiters());
   begin();
 }
 

@@ -44,6 +44,7 @@ void FrameTurns::on_flood() {
 
 void FrameTurns::adjust_limit() {
   parts_.end_silent_turns();
+  if (has_waiters() || resumptions_.has_waiters()) parts_.on_waiters();
   resumptions_.allow(kFew + finished_bytes_ / kBytesPerResumption);
   finished_bytes_ %= kBytesPerResumption;
   const io::TimePoint now = parts_.loop->now();

@@ -37,6 +37,7 @@ class FrameTurns final : public ByteBudget {
     std::function<bool()> writers_wait;          ///< for the admission
     std::function<void()> on_limit_change;       ///< the limit has been cut to kFew, or has ended
     std::function<void()> end_silent_turns;
+    std::function<void()> on_waiters;  ///< at each check that finds frames waiting
   };
   explicit FrameTurns(Parts parts);
 

@@ -51,7 +51,7 @@ bool LargeFrameReservation::reserve(std::size_t whole, bool awaits_replies) {
 bool LargeFrameReservation::on_granted(std::size_t bytes) {
   waiting_ = false;
   if (session_.closed()) return false;
-  if (budget_ == &group_.large_frames()) group_.large_frame_order().on_granted(place_);
+  if (budget_ == &group_.large_frames()) group_.large_frame_order().on_granted(place_, budget_->waiters());
   enter(bytes);
   session_.schedule_turn();  // the turn resumes reading
   return true;

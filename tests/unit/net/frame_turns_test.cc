@@ -49,12 +49,14 @@ class FrameTurnsTest : public testing::Test {
   bool peers_congested_ = false;
   bool writers_wait_ = false;
   int limit_changes_ = 0;
+  int checks_with_waiters_ = 0;
   FrameTurns turns_{{.loop = &world_.make_loop("shard"),
                      .peers_are_congested = [this] { return peers_congested_; },
                      .clients_lose_packets = [this] { return clients_lose_; },
                      .writers_wait = [this] { return writers_wait_; },
                      .on_limit_change = [this] { on_limit_change(); },
-                     .end_silent_turns = [] {}}};
+                     .end_silent_turns = [] {},
+                     .on_waiters = [this] { ++checks_with_waiters_; }}};
 };
 
 TEST_F(FrameTurnsTest, AreUnlimitedUnlessBothClientsAndOtherNodesLosePackets) {
@@ -100,6 +102,24 @@ TEST_F(FrameTurnsTest, ResumeFewConnectionsAtATimeAndLastUntilAllAre) {
   EXPECT_EQ(resumed, 2 * FrameTurns::kFew + 3);
   while (turns_.is_limited()) world_.run_for(FrameTurns::kCheckInterval);
   EXPECT_EQ(resumed, kPaused);
+  EXPECT_GT(checks_with_waiters_, 2);
+}
+
+TEST(FairOrder, PutsALightConnectionBeforeFramesLeftOverFromAnEarlierRound) {
+  constexpr std::size_t kLarge = 200'000;
+  constexpr std::size_t kSmall = 20'000;
+  FairOrder order;
+  const FairOrder::Place left_over = order.after({}, kLarge);
+  order.on_granted(order.after(order.after({}, kLarge), kLarge), 100);
+  FairOrder::Place light;
+  for (int frame = 0; frame < 3; ++frame) {
+    light = order.after(light, kSmall);
+    EXPECT_LT(light.rank(), left_over.rank());
+    order.on_granted(light, 100);
+  }
+  EXPECT_GT(order.after(light, kSmall).rank(), left_over.rank()) << "it has had its share";
+  for (int frame = 0; frame < 10; ++frame) order.on_granted(left_over, 100);
+  EXPECT_LT(order.after(light, kSmall).rank(), left_over.rank()) << "it has earned more within the round";
 }
 
 /// Real sockets, and a simulated clock for the turns.

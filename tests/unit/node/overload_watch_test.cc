@@ -70,6 +70,17 @@ TEST_F(OverloadWatchTest, WarnsFromTheFifthSecondUntilTheLoadEnds) {
   EXPECT_EQ(warning(), "");
 }
 
+TEST_F(OverloadWatchTest, WarnsOfWritersThatWaitInFrontOfTheAdmission) {
+  for (int tick = 0; tick < 60; ++tick) {
+    admission_.note_senders_behind_link();
+    watch_.tick(false);
+    world_.run_for(100ms);
+  }
+  EXPECT_THAT(warning(), HasSubstr("its links to other nodes"));
+  rest_for(4s);
+  EXPECT_EQ(warning(), "");
+}
+
 TEST_F(OverloadWatchTest, CountsOnThroughAShortBreak) {
   link_has_queue_ = true;
   overload_for(3s);
