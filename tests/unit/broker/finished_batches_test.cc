@@ -124,7 +124,8 @@ TEST_F(FinishedBatches, AreDroppedWhenTheTopicIsSlowAndTheirClientIsGone) {
 }
 
 TEST_F(FinishedBatches, OfAKafkaProducerNeedNoRegistration) {
-  EXPECT_EQ(write(1, 2, kafka(7, 0, 5)), "0") << "it may begin anywhere";
+  EXPECT_EQ(write(2, 2, kafka(7, 0, 5)), error_text(ErrorCode::kEarlierBatchesUnknown));
+  EXPECT_EQ(write(1, 2, kafka(7, 0, 5)), "0") << "its retry may begin anywhere";
   EXPECT_EQ(write(2, 1, kafka(7, 0, 7)), "2");
   EXPECT_EQ(write(3, 2, kafka(7, 0, 5)), "0") << "a repetition";
   EXPECT_EQ(write(1, 1, kafka(7, 0, 9)), error_text(ErrorCode::kOutOfSequence));

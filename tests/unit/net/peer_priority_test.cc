@@ -40,11 +40,6 @@ TEST(PeerTransport, AnUrgentMessageOvertakesThoseThatWaitForTheLink) {
   EXPECT_TRUE(one.run([](PeerNode& self) { return self.transport().is_backlogged(NodeId(2)); }));
   const auto has_queue = [&] { return one.run([](PeerNode& self) { return self.transport().has_queue(NodeId(2)); }); };
   EXPECT_FALSE(has_queue()) << "no byte is known to have waited yet";
-  for (int look = 0; look < 3; ++look) {
-    std::this_thread::sleep_for(2 * io::kLinkQueueDelay);
-    std::ignore = has_queue();
-  }
-  EXPECT_FALSE(has_queue()) << "the bytes wait for the reader, not for the link";
   resumed.set_value();
   for (auto& reply : replies) ASSERT_TRUE(reply.get());
   const auto first = std::ranges::find(order, "first");

@@ -2,11 +2,14 @@
 #include <gtest/gtest.h>
 #include <sys/socket.h>
 
+#include <array>
 #include <list>
 #include <string>
+#include <string_view>
 
 #include "net/client/socket_buffers.h"
 #include "net/socket.h"
+#include "tests/harness/eventually.h"
 #include "tests/harness/idle_threads.h"
 #include "tests/unit/net/raw_client.h"
 #include "tests/unit/net/session_server.h"
@@ -48,6 +51,22 @@ TEST(SocketBuffers, NeitherAShareNorAPastThrottleChangesASmallBuffer) {
   EXPECT_EQ(size(), limits::kMiB / 4);
   socket.throttle_receiving(std::nullopt);
   EXPECT_EQ(size(), at_first);
+}
+
+TEST(SocketBuffers, TellWhenTheReaderIsWhatTheSenderWaitsFor) {
+  using boost::asio::ip::tcp;
+  boost::asio::io_context context;
+  tcp::acceptor acceptor(context, {boost::asio::ip::address_v4::loopback(), 0});
+  const RawClient client(acceptor.local_endpoint().port());
+  Socket socket(acceptor.accept());
+  socket.start();
+  EXPECT_FALSE(socket.waits_for_reader());
+  const std::string bytes(limits::kMiB, 'x');
+  EXPECT_TRUE(test::eventually([&] {
+    Socket::Error would_block;
+    socket.write(std::array{std::string_view(bytes)}, would_block);
+    return socket.waits_for_reader();
+  }));
 }
 
 TEST(SessionMemory, PartialFramesOfManyClientsWaitInTheirSockets) {

@@ -296,6 +296,7 @@ TEST_F(LoneReplica, BeginsAnewAfterASegmentWhoseOnlyCopyIsDamaged) {
   segment(1).refuse_reads(fail(ErrorCode::kCorrupt));
   crash();
   EXPECT_EQ(write(2), "2");
+  EXPECT_EQ(write(1, 2), error_text(ErrorCode::kEarlierBatchesUnknown));
   EXPECT_EQ(write(1, 2), "new") << "the damage hides its second batch";
   EXPECT_EQ(leader_->table()->check({ProducerId(5)}, 1, partition()->last().epoch.value() - 1).error().code,
             ErrorCode::kUnknownProducer);
