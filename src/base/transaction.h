@@ -40,9 +40,11 @@ using AbortedRanges = std::vector<AbortedRange>;
 /// Ties a batch to the transaction that was open when it arrived. However late it reaches the partition's leader, it
 /// cannot join another one.
 struct TransactionTicket {
-  std::uint64_t serial = 0;     ///< of the transaction; 0: the batch belongs to none
-  std::uint64_t version = 0;    ///< metadata of this version list the partition in the transaction
-  bool starts_at_zero = false;  ///< a producer that the leader does not know begins with the sequence 0
+  std::uint64_t serial = 0;   ///< of the transaction; 0: the batch belongs to none
+  std::uint64_t version = 0;  ///< metadata of this version list the partition in the transaction
+  /// A producer that the leader does not know begins with the sequence 0, unless its transaction has records there.
+  bool starts_at_zero = false;
+  bool follows_unwritten = false;  ///< without that exception: an earlier batch is in flight, or will be retried
 
   explicit operator bool() const { return serial != 0; }
 };

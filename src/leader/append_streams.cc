@@ -52,7 +52,8 @@ void AppendStreams::append(NodeId from, const io::Message& message, io::Reply re
   if (request->has_expected_end()) conditions.expected_end = Offset(request->expected_end());
   conditions.transaction = {.serial = request->transaction_serial(),
                             .version = request->transaction_version(),
-                            .starts_at_zero = request->starts_at_zero()};
+                            .starts_at_zero = request->starts_at_zero(),
+                            .follows_unwritten = request->follows_unwritten()};
   if (conditions.transaction && !conditions.producer) {
     return reply(fail(ErrorCode::kCorrupt, "a transaction without a producer"));
   }

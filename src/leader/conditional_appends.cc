@@ -13,8 +13,7 @@ Result<bool> ConditionalAppends::refuse_or_deduplicate(const AppendConditions& c
                                                        replication::SegmentLeader::AppendDone& done) {
   std::optional<Error> refused;
   if (conditions.producer) {
-    const auto found =
-        producers_.check(*conditions.producer, conditions.records, conditions.transaction.starts_at_zero);
+    const auto found = producers_.check(*conditions.producer, conditions.records, conditions.transaction);
     if (!found && !is_verdict(found.error().code)) return fail(found.error());
     // A batch that was written stays acknowledged, even if its producer or token was fenced since.
     if (found && *found) {

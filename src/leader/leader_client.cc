@@ -174,6 +174,7 @@ void LeaderClient::append(const metadata::PartitionInfo& partition, const std::s
   request.set_transaction_serial(conditions.transaction.serial);
   request.set_transaction_version(conditions.transaction.version);
   request.set_starts_at_zero(conditions.transaction.starts_at_zero);
+  request.set_follows_unwritten(conditions.transaction.follows_unwritten);
   request.set_outcome_wait_ms(static_cast<std::uint32_t>(conditions.outcome_wait / std::chrono::milliseconds(1)));
   transport_.call(partition.last().leader, io::make_message(peer::APPEND, request, SharedBytes(batch, *batch)),
                   std::max<io::Duration>(conditions.outcome_wait, limits::kCallTimeout), std::move(on_reply));

@@ -50,16 +50,17 @@ Result<std::uint64_t> PartitionProducers::registration(const ProducerStamp& stam
 }
 
 Result<std::optional<Offset>> PartitionProducers::check(const ProducerStamp& stamp, std::uint32_t records,
-                                                        bool forbids_gap) {
+                                                        const TransactionTicket& ticket) {
   WALRUS_ASSIGN(const std::uint64_t registered, registration(stamp));
   if (!owns_table()) WALRUS_TRY(load());
   const ProducerTable& known = snapshot_->table;
   if (is_kafka_producer(stamp.id) && !known.knows(stamp.id)) {
     WALRUS_TRY(evict_if_full());
-    if (stamp.sequence != 0 && !forbids_gap) WALRUS_TRY(require_retry(stamp));
+    // The transactions' participant refuses a batch that starts too late.
+    if (stamp.sequence != 0 && !known.starts_too_late(stamp, ticket)) WALRUS_TRY(require_retry(stamp));
   }
   auto found = known.check(stamp, records, registered);
-  if (found || forbids_gap) return found;
+  if (found || ticket.starts_at_zero) return found;
   // A producer that has outlived such a break goes on after the missing batches, as an unknown one would.
   if (!known.skips_ahead_since(stamp, last_break(*context_.metadata.view(), segment_.partition))) return found;
   if (!is_kafka_producer(stamp.id)) return fail(ErrorCode::kUnknownProducer);

@@ -30,8 +30,9 @@ class PartitionProducers {
   PartitionProducers& operator=(const PartitionProducers&) = delete;
 
   /// As ProducerTable::check(); also the errors of load(), kTooManyProducers and kEarlierBatchesUnknown. With
-  /// `forbids_gap`, the batch may not skip the sequences that were lost in a restore, or went to another site.
-  Result<std::optional<Offset>> check(const ProducerStamp& stamp, std::uint32_t records, bool forbids_gap = false);
+  /// `starts_at_zero`, the batch may not skip the sequences that were lost in a restore, or went to another site.
+  Result<std::optional<Offset>> check(const ProducerStamp& stamp, std::uint32_t records,
+                                      const TransactionTicket& ticket = {});
   /// Tells the shard how many Kafka producers the table has. To be called after a producer's batch was appended.
   void update_count();
   /// The leader has ended, and leaves the table to the replica.

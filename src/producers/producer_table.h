@@ -26,6 +26,7 @@
 #include "base/limits.h"
 #include "base/producer.h"
 #include "base/result.h"
+#include "base/transaction.h"
 #include "io/loop.h"
 #include "producers/transaction_ranges.h"
 
@@ -64,6 +65,11 @@ class ProducerTable {
   std::size_t size() const { return registered_.by_id.size() + kafka_producers(); }
   std::size_t kafka_producers() const { return kafka_.by_id.size(); }
   bool knows(ProducerId id) const { return of_same_kind(id).by_id.contains(id); }
+  /// The table does not know the producer, and the ticket does not let it begin with this sequence.
+  bool starts_too_late(const ProducerStamp& stamp, const TransactionTicket& ticket) const {
+    return ticket.starts_at_zero && stamp.sequence != 0 && !knows(stamp.id) &&
+           (ticket.follows_unwritten || !transactions_.open(stamp.id));
+  }
   /// Forgets the Kafka producer with the oldest last batch, unless that was written after `time`.
   bool forget_one_silent_since(io::TimePoint time);
   /// Repeats forget_one_silent_since(), a limited number of times. Returns how many producers it has forgotten.

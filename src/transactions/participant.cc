@@ -145,9 +145,7 @@ void Participant::report(const ListedTransaction& transaction, const producers::
 Status Participant::check(const ProducerStamp& stamp, const TransactionTicket& ticket) const {
   producers::ProducerTable& table = *producers_.table();
   const auto in_sequence = [&]() -> Status {
-    const bool overtakes =
-        ticket.starts_at_zero && stamp.sequence != 0 && !table.knows(stamp.id) && !table.transactions().open(stamp.id);
-    return overtakes && !planted(PlantedBug::kBatchOvertakesFailedOne)
+    return table.starts_too_late(stamp, ticket) && !planted(PlantedBug::kBatchOvertakesFailedOne)
                ? fail(ErrorCode::kOutOfSequence, "0 is the next")
                : Status();
   };

@@ -226,6 +226,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     writes.reserve(parts_.size());
     for (Part& part : parts_) {
       part.ticket.starts_at_zero |= part.follows_unwritten;
+      part.ticket.follows_unwritten = part.follows_unwritten;
       broker::FinishedBatch& batch = writes
                                          .emplace_back(std::exchange(part.partition, nullptr)->name,
                                                        broker::finished_batch(*std::move(part.batch)))

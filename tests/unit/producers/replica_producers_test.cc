@@ -215,6 +215,15 @@ TEST_F(LoneReplica, LetsAForgottenProducerGoOnWithTheBatchThatItRetries) {
   EXPECT_EQ(write(1, 101), "new");
 }
 
+TEST(ProducerTable, LetsNoBatchOvertakeInTheOpenTransactionOfAForgottenProducer) {
+  const ProducerStamp stamp{ProducerId(kFirstKafkaProducerId), 0, 27};
+  ProducerTable table;
+  EXPECT_TRUE(table.starts_too_late(stamp, {.starts_at_zero = true}));
+  table.transactions().note_batch(stamp.id, Offset(0));
+  EXPECT_FALSE(table.starts_too_late(stamp, {.starts_at_zero = true}));
+  EXPECT_TRUE(table.starts_too_late(stamp, {.starts_at_zero = true, .follows_unwritten = true}));
+}
+
 TEST(RefusedStarts, RemembersALimitedNumberOfBatchesForALimitedTime) {
   RefusedStarts starts(2);
   io::TimePoint now{};
