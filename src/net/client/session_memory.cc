@@ -69,7 +69,7 @@ void SessionMemory::report_all() {
           .writes = responses.write_memory(),
           .unsent = output.buffered_bytes() + responses.kept_bytes(),
           .socket = charged_.socket,
-          .state = charged_.state});
+          .state = kSessionBytes + socket_.tls_state_bytes()});
 }
 
 void SessionMemory::charge(const SessionCharges& now) {
@@ -96,7 +96,6 @@ void SessionMemory::on_sweep(bool is_idle) {
   report_all();
   SessionCharges now = charged_;
   now.socket = socket_.kernel_bytes();
-  now.state = kSessionBytes + socket_.tls_state_bytes();
   charge(now);
 }
 
