@@ -27,6 +27,7 @@ class FairOrder {
     const auto size = static_cast<std::int64_t>(bytes);
     return {.start = start, .bytes = size, .is_saved_up = start + size <= now_};
   }
+  Place without_savings() const { return {.start = now_}; }
   /// All connections earn their share of the frame. Otherwise a light one would earn nothing during a long round.
   void on_granted(const Place& place, std::size_t still_waiting) {
     now_ = std::max(now_ + place.bytes / static_cast<std::int64_t>(still_waiting + 1), place.start);

@@ -68,7 +68,10 @@ bool FrameTurn::await_turn() {
 }
 
 void FrameTurn::wait_for(ByteBudget& budget, void (FrameTurn::*then)()) {
-  if (!std::exchange(has_waited_, true)) place_ = turns_.order().after(place_, frame_bytes_);
+  if (!std::exchange(has_waited_, true)) {
+    place_ = turns_.order().after(is_newcomer_ ? turns_.order().without_savings() : place_, frame_bytes_);
+    rank_ = std::exchange(is_newcomer_, false) ? turns_.newcomer_rank() : place_.rank();
+  }
   is_waiting_ = true;
   auto granted = [weak = session_.weak_from_this(), this, then] {
     const auto keep_alive = weak.lock();
@@ -78,7 +81,7 @@ void FrameTurn::wait_for(ByteBudget& budget, void (FrameTurn::*then)()) {
     session_.schedule_turn();  // which reads on
     return true;
   };
-  budget.wait(1, std::move(granted), place_.rank());
+  budget.wait(1, std::move(granted), rank_);
 }
 
 void FrameTurn::resume() {

@@ -67,9 +67,11 @@ class FrameTurn {
   ClientSession& session_;
   Socket& socket_;
   FairOrder::Place place_;
+  std::int64_t rank_ = 0;
   std::size_t frame_bytes_ = 0;
   std::uint32_t out_of_order_packets_ = 0;  // at the last look
   Pause pause_ = Pause::kNone;
+  bool is_newcomer_ = turns_.is_limited();  // it has connected during the limit, and no frame of it has waited
   bool has_turn_ = false;
   bool is_waiting_ = false;
   bool has_waited_ = false;  // with this frame, which then keeps its place

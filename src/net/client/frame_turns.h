@@ -27,7 +27,8 @@ class FrameTurns final : public ByteBudget {
   static constexpr auto kDoublesAfter = std::chrono::milliseconds(500);
   /// Slow clients may hold all units. The limit doubles when no frame is finished for this long.
   static constexpr auto kStuckAfter = std::chrono::seconds(2);
-  /// Each check resumes kFew paused connections, and one more for this many bytes of frames: a faster link bears more.
+  /// Each check resumes at least kFew paused connections, and one more for this many bytes of frames: a faster link
+  /// bears more.
   static constexpr std::size_t kBytesPerResumption = 256 * limits::kKiB;
 
   struct Parts {
@@ -53,6 +54,10 @@ class FrameTurns final : public ByteBudget {
   /// A connection that the flood has paused waits here for one unit, and does not release it.
   ByteBudget& resumptions() { return resumptions_; }
   FairOrder& order() { return order_; }
+  /// For the first frame of a new connection: the newest goes first. A client that times out connects again, and its
+  /// old connection looks alive, since the end of it comes after its unread bytes. In order of arrival, only requests
+  /// that were given up would be read.
+  std::int64_t newcomer_rank() { return --newcomer_rank_; }
 
  private:
   class Resumptions final : public ByteBudget {
@@ -78,6 +83,8 @@ class FrameTurns final : public ByteBudget {
   Resumptions resumptions_;
   std::size_t finished_bytes_ = 0;  // that have not yet counted towards a resumption
   std::size_t allowed_ = SIZE_MAX;
+  std::int64_t newcomer_rank_ = INT64_MIN / 2;
+  std::size_t resumed_per_check_ = kFew;
   io::TimePoint changed_at_{};
   io::TimePoint full_at_{};
   io::TimePoint finished_at_{};

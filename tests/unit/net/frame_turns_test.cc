@@ -105,6 +105,15 @@ TEST_F(FrameTurnsTest, ResumeFewConnectionsAtATimeAndLastUntilAllAre) {
   EXPECT_GT(checks_with_waiters_, 2);
 }
 
+TEST_F(FrameTurnsTest, ResumeMoreAndMoreConnectionsWhileTheLinkHasRoom) {
+  constexpr std::size_t kPaused = 1'000;
+  turns_.watch();
+  turns_.on_flood();
+  for (std::size_t i = 0; i < kPaused; ++i) turns_.resumptions().wait(1, [] { return true; });
+  world_.run_for(10s);  // kFew at each check would take 25 s
+  EXPECT_FALSE(turns_.is_limited());
+}
+
 TEST(FairOrder, PutsALightConnectionBeforeFramesLeftOverFromAnEarlierRound) {
   constexpr std::size_t kLarge = 200'000;
   constexpr std::size_t kSmall = 20'000;
@@ -168,6 +177,19 @@ TEST_F(FloodedLink, LeavesLargeFramesInTheirSocketsAndServesAllInTheEnd) {
   ASSERT_TRUE(pass_time_until([](FrameTurns& turns) { return !turns.is_limited(); }));
   for (RawClient& client : clients_) EXPECT_EQ(client.reply(), "OK");
   EXPECT_TRUE(turns_are(0));
+}
+
+TEST_F(FloodedLink, ResumesTheNewestOfTheClientsThatHaveConnectedMeanwhile) {
+  const auto waiters = [](auto& s) { return s.group().frame_turns().resumptions().waiters(); };
+  std::list<RawClient> newcomers;
+  while (newcomers.size() < kClients) {
+    newcomers.emplace_back(server_.port()).send(request_.substr(0, 1'000));
+    ASSERT_TRUE(server_.wait_until([&](auto& s) { return waiters(s) == newcomers.size(); }));
+  }
+  server_.run([this](auto&) { world_.run_for(FrameTurns::kCheckInterval); });
+  newcomers.back().send(request_.substr(1'000));
+  EXPECT_EQ(newcomers.back().reply(), "OK");
+  EXPECT_EQ(server_.run(waiters), kClients - FrameTurns::kFew);
 }
 
 TEST_F(FloodedLink, TakesTheTurnOfASilentClient) {
