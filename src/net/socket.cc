@@ -205,8 +205,9 @@ void Socket::let_kernel_size_receive_buffer() {
 /// kernel goes on sizing the buffer, until it has grown beyond the limit.
 void Socket::cap_receive_buffer() {
   bytes_until_cap_ = max_receive_buffer_ / 4;
-  if (std::cmp_greater_equal(memory_of(descriptor_)[SK_MEMINFO_RCVBUF], max_receive_buffer_))
+  if (std::cmp_greater_equal(memory_of(descriptor_)[SK_MEMINFO_RCVBUF], max_receive_buffer_)) {
     fix_receive_buffer(max_receive_buffer_);
+  }
 }
 
 void Socket::fix_receive_buffer(std::size_t bytes) {
