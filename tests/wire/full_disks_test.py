@@ -93,8 +93,16 @@ class FullDisks(NodeCase):
         *others, lost = nodes
         client = Client(others)
         client.ask("REGISTER kept segment_entries=2")
-        for value in range(24):
-            client.ask(f"PUT kept {value}")
+        written = []
+
+        def each_other_lacks_a_segment_of_the_lost_node():  # a node that seems slow is left out of new segments for a while
+            for _ in range(24):
+                written.append(len(written))
+                client.ask(f"PUT kept {written[-1]}")
+            sealed = json.loads(self.cli(lost, "topic", "describe", "kept", "--json"))["segments"][:-1]
+            return {node for segment in sealed for node in {1, 2, 3, 4} - set(segment["replicas"])} >= {1, 2, 3}
+
+        until(each_other_lacks_a_segment_of_the_lost_node, "the segments are spread")
         self.cli(lost, "status", "--wait", "60")
         ballast = [pathlib.Path(f"/proc/{node.process.pid}/root{node.folder}/ballast") for node in others]
         for path in ballast:  # leaves the reserve of 28 MiB, and 13 % of the volume
@@ -105,13 +113,13 @@ class FullDisks(NodeCase):
         until(lambda: "4 is lost, the other disks may lack the space" in self.try_cli(lost, "status").stdout, "status warns")
         lost.process.kill()
         until(lambda: self.try_cli(others[0], "status").stdout.count("to leave disk space for writers") == 3, "each node says so")
-        client.ask("PUT kept 24")
+        client.ask(f"PUT kept {len(written)}")
         self.assertEqual(others[0].metrics()["partitions_short_of_copies"], 1)
         for path in ballast:
             path.unlink()
         until(lambda: others[0].metrics()["partitions_short_of_copies"] == 0, "the replicas are made")
         self.assertNotIn("to leave disk space", self.try_cli(others[0], "status").stdout)
-        self.assertEqual(client.values("kept"), list(range(25)))
+        self.assertEqual(client.values("kept"), [*written, len(written)])
 
     def test_one_node(self):
         value = bytes(60_000)
