@@ -41,7 +41,8 @@ SimClusterOptions cluster_for(const ChaosOptions& options, object_store::SimBuck
           .bucket_keep = 4s,
           .level = has("upgrade") ? std::ranges::max(kinds, {}, &WorkloadKind::level)->level : metadata::kKnownLevel,
           .frequent_snapshots = options.seed % 2 == 0,
-          .restart_wait = has("lost-writes") ? io::Duration(24h) : SimClusterOptions().restart_wait};
+          .restart_wait = has("lost-writes") ? io::Duration(24h) : SimClusterOptions().restart_wait,
+          .small_log_files = !has("overload")};
 }
 
 class Chaos {

@@ -60,7 +60,8 @@ SimNodeOptions SimCluster::options_for(NodeId id) const {
                          .bucket_keep = options_.bucket_keep,
                          .backup_interval = options_.backup_interval,
                          .source = options_.source,
-                         .restart_wait = options_.restart_wait};
+                         .restart_wait = options_.restart_wait,
+                         .small_log_files = options_.small_log_files};
   if (wiped != wipes_.end()) {  // a wiped node joins like a new one, through any node that lets it in
     for (const NodeId other : ids()) {
       if (other != id) options.join.push_back(address_of(other));

@@ -26,6 +26,9 @@ struct SimClusterOptions {
   SimCluster* source = nullptr;  ///< the source of the mirrors; this cluster lives in its world, and must end first
   /// Short, so that many runs reach the end of the wait.
   io::Duration restart_wait = std::chrono::seconds(2);
+  /// So that WAL files are often released. Each release blocks a shard for one sync. Here that stops the node's loop,
+  /// too, which is another thread in walrusd: on a full disk, that many releases would make the machine seem slow.
+  bool small_log_files = true;
 };
 
 class SimCluster {

@@ -54,7 +54,7 @@ node::Options SimNode::node_options() const {
                                    .segment_entries = options_.segment_entries,
                                    .fsync = options_.fsync},
                         // Small segments have several chunks for the read cache.
-                        .engine = {.wal_file_bytes = limits::kMiB,
+                        .engine = {.wal_file_bytes = options_.small_log_files ? limits::kMiB : limits::kWalFileBytes,
                                    .wal_erase_delay = std::chrono::milliseconds(100),
                                    .read_cache_bytes = 64 * limits::kKiB,
                                    .index_interval_bytes = 256},

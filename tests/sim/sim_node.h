@@ -41,6 +41,7 @@ struct SimNodeOptions {
   io::Duration backup_interval = std::chrono::seconds(1);
   SimCluster* source = nullptr;  ///< of its mirrors
   io::Duration restart_wait{0};
+  bool small_log_files = true;
 };
 
 std::string address_of(NodeId node);
