@@ -75,6 +75,10 @@ class Loads:
         return [asyncio.create_task(keep_trying(functools.partial(client, number)))
                 for name, (count, client) in self.all().items() if name in names for number in range(count)]
 
+    def count(self, load: str, has_succeeded: bool) -> None:
+        """`done[load] += await …` would overwrite what other clients have counted meanwhile."""
+        self.done[load] += has_succeeded
+
     async def prepare(self) -> None:
         async with self.clients.connect(1) as link:
             for topic, (partitions, configs) in TOPICS.items():
@@ -106,7 +110,7 @@ class Loads:
         async with self.clients.connect(host) as link:
             while True:
                 link.writer.write(frame)
-                self.done["consumers"] += len(await link.receive()) > 100 * len(led)
+                self.count("consumers", len(await link.receive()) > 100 * len(led))
                 await asyncio.sleep(10)
 
     async def read_slowly(self, number: int) -> None:
@@ -143,7 +147,7 @@ class Loads:
                 for _ in range(100):
                     link.send("Metadata", 9, {"Topics": None})
                 for _ in range(100):
-                    self.done["metadata"] += bool(await link.receive())
+                    self.count("metadata", bool(await link.receive()))
                 await asyncio.sleep(10)
 
     async def write_keys(self, number: int) -> None:
@@ -165,7 +169,7 @@ class Loads:
         host, led = self.clients.route("transient", number)
         async with self.clients.connect(host) as link:
             while (given := await link.ask("InitProducerId", 1, {"TransactionalId": None}))["ErrorCode"] == 0:
-                self.done["producer ids"] += await self.write(link, "transient", led, batch([b"x"], given["ProducerId"]))
+                self.count("producer ids", await self.write(link, "transient", led, batch([b"x"], given["ProducerId"])))
                 await asyncio.sleep(0.02)
 
     async def search(self, number: int) -> None:
@@ -174,7 +178,7 @@ class Loads:
             with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=30) as response:
                 return json.load(response)
 
-        self.done["searches"] += "records" in await asyncio.to_thread(ask)
+        self.count("searches", "records" in await asyncio.to_thread(ask))
         await asyncio.sleep(5)
 
     async def add_partitions(self, _: int) -> None:
