@@ -123,6 +123,7 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
     file_->on_synced_together(tail_.next_to_write(written().position, durable_.position));
     tail_.drop_before(written().position);
   }
+  const SegmentTail& tail() const { return tail_; }
   bool is_copy() const { return file_->writer().is_copy(); }
   bool file_failed() const { return file_->failed(); }
   bool wants_footer() const;

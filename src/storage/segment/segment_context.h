@@ -39,7 +39,9 @@ struct SegmentContext {
   AppendObserver* observer = nullptr;  ///< ShardStore::observe_appends()
   bool gone = false;
 
-  MemoryAmounts memory() const { return {.disk_reads = read_buffers.in_use(), .read_cache = read_cache.bytes()}; }
+  MemoryAmounts memory() const {
+    return {.disk_reads = read_buffers.in_use(), .unwritten = buffers->memory_bytes(), .read_cache = read_cache.bytes()};
+  }
   /// Also drops the reads that wait, which hold this context.
   void close() {
     gone = true;

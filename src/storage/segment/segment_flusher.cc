@@ -312,7 +312,9 @@ Space SegmentFlusher::owed_space() const {
 }
 
 MemoryAmounts SegmentFlusher::memory() const {
-  return {.wal_queue = wal_.memory_bytes(), .unwritten = unwritten_bytes_ + deferred_bytes_};
+  MemoryAmounts used{.wal_queue = wal_.memory_bytes(), .unwritten = unwritten_bytes_ + deferred_bytes_};
+  for (const SegmentPtr& segment : waiting_) used.unwritten += segment->tail().overhead_bytes();
+  return used;
 }
 
 void SegmentFlusher::owes_no_file(LocalSegment& segment) {

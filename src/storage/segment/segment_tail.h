@@ -23,12 +23,20 @@ class SegmentTail {
   /// Where the batch with this base offset begins; null when there is no such batch.
   const SegmentEnd* find(Offset offset) const;
 
+  /// The memory that the batches take beyond their bytes. For small ones it is as much again.
+  std::size_t overhead_bytes() const {
+    return batches_.capacity() * sizeof(Batch) + unwritten().size() * kAllocationBytes;
+  }
+
   /// Everything before `position` is durable and in the file.
   void drop_before(std::uint64_t position);
   /// The segment was cut off at `position`.
   void drop_from(std::uint64_t position);
 
  private:
+  /// The reference counts of a batch, and the allocator's rounding.
+  static constexpr std::size_t kAllocationBytes = 48;
+
   struct Batch {
     SegmentEnd begin;
     SharedBytes bytes;

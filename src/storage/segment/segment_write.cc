@@ -31,14 +31,25 @@ void copy_joined(const std::vector<SharedBytes>& batches, char* to) {
 
 }  // namespace
 
-AlignedBuffer WriteBuffers::take() {
-  if (spare_.empty()) return {};
-  AlignedBuffer buffer = std::move(spare_.back());
-  spare_.pop_back();
+AlignedBuffer WriteBuffers::take(std::size_t bytes) {
+  AlignedBuffer buffer;
+  if (!spare_.empty()) {
+    buffer = std::move(spare_.back());
+    spare_.pop_back();
+  }
+  buffer.reserve(bytes);
+  taken_bytes_ += buffer.capacity();
   return buffer;
 }
 
+std::size_t WriteBuffers::memory_bytes() const {
+  std::size_t bytes = taken_bytes_;
+  for (const AlignedBuffer& buffer : spare_) bytes += buffer.capacity();
+  return bytes;
+}
+
 void WriteBuffers::release(AlignedBuffer buffer) {
+  taken_bytes_ -= buffer.capacity();
   if (buffer.capacity() == 0 || buffer.capacity() > kLargestKept) return;
   if (spare_.size() < limits::kSegmentFlushesInFlight) spare_.push_back(std::move(buffer));
 }
@@ -90,8 +101,7 @@ void SegmentWrite::write_cached(const Ptr& self, std::uint64_t position) {
 void SegmentWrite::write_direct(const Ptr& self, std::uint64_t position) {
   const std::size_t bytes = total_size(self->batches_);
   const std::uint64_t first_block = position / kBlock * kBlock;
-  self->buffer_ = self->spare_buffers_->take();
-  self->buffer_.reserve(static_cast<std::size_t>(position + bytes - first_block));
+  self->buffer_ = self->spare_buffers_->take(static_cast<std::size_t>(position + bytes - first_block));
   copy_joined(self->batches_, self->buffer_.data() + (position - first_block));
   self->batches_.clear();
 

@@ -23,13 +23,17 @@ namespace walrus::storage {
 /// Buffers of finished writes, kept for later writes. Loop thread only.
 class WriteBuffers {
  public:
-  AlignedBuffer take();
+  /// Of at least `bytes`; must be released.
+  AlignedBuffer take(std::size_t bytes);
   void release(AlignedBuffer buffer);
+  /// Of the buffers that are taken or kept.
+  std::size_t memory_bytes() const;
   /// Frees the memory.
   void clear() { spare_.clear(); }
 
  private:
   std::vector<AlignedBuffer> spare_;
+  std::size_t taken_bytes_ = 0;
 };
 
 class SegmentWrite {
