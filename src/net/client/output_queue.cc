@@ -99,6 +99,10 @@ std::size_t OutputQueue::allocated_bytes() const {
   return text + shared_bytes_ + shared_.capacity() * sizeof(Shared) + pieces_.capacity() * sizeof(std::string_view);
 }
 
+void OutputQueue::list_shared(std::vector<std::string_view>& pieces) const {
+  for (const Shared& piece : std::span(shared_).subspan(shared_dropped_)) pieces.push_back(piece.bytes.view());
+}
+
 void OutputQueue::release() {
   if (!empty()) return;
   std::string().swap(text_);  // assigning an empty string would keep the capacity

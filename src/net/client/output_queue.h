@@ -42,6 +42,8 @@ class OutputQueue {
   std::size_t allocated_bytes() const;
   /// Allocated for text that is not there.
   std::size_t spare_bytes() const { return text_.capacity() - text_.size() + text_dropped_; }
+  /// Appends the unsent rest of each piece that is sent without a copy. Other queues may hold the same bytes.
+  void list_shared(std::vector<std::string_view>& pieces) const;
   /// Frees the memory of an empty queue.
   void release();
 

@@ -35,6 +35,21 @@ std::unique_ptr<io::SlowLane> make_handshake_lane(const SessionOptions& options)
       *options.loop, [writes = options.admission] { return writes != nullptr && writes->is_busy(); });
 }
 
+/// The bytes of `pieces` that another of them has, too: consumers of the same batch share its memory.
+std::size_t repeated_bytes(std::vector<std::string_view> pieces) {
+  std::ranges::sort(pieces, std::less(), [](std::string_view piece) { return piece.data(); });
+  std::size_t repeated = 0;
+  const char* covered = nullptr;
+  for (const std::string_view piece : pieces) {
+    const char* const end = piece.data() + piece.size();
+    if (std::less()(piece.data(), covered)) {
+      repeated += static_cast<std::size_t>(std::min(end, covered) - piece.data());
+    }
+    covered = std::max(covered, end, std::less());
+  }
+  return repeated;
+}
+
 }  // namespace
 
 void SessionOptions::limit_to(const MemoryAmounts& memory) {
@@ -48,9 +63,14 @@ void SessionOptions::limit_to(const MemoryAmounts& memory) {
 }
 
 MemoryAmounts SessionGroup::memory() const {
+  std::vector<std::string_view> pieces;
+  if (used_.unsent > limits::kMaxBatchBytes) {
+    for (const auto& session : sessions_) session->output().list_shared(pieces);
+  }
+  const std::size_t unsent = used_.unsent - std::min(used_.unsent, repeated_bytes(std::move(pieces)));
   return {.large_frames = used_.large_frame,
           .connection_buffers = used_.buffers,
-          .responses = used_.unsent + response_budget_.reserved(),
+          .responses = unsent + response_budget_.reserved(),
           .socket_buffers = used_.socket,
           .connections = used_.state};
 }
