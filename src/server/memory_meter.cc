@@ -12,7 +12,7 @@
 
 namespace walrus::server {
 
-health::MemoryFacts MemoryMeter::facts(const Config& config, node::Node& node, std::size_t connections) const {
+health::MemoryFacts MemoryMeter::facts(const Config& config, node::Node& node, std::size_t connections, io::TimePoint now) const {
   const std::uint64_t of_metadata = metadata::memory_of(*node.view()) + node.metadata().status().log_memory_bytes;
   MemoryAmounts used{.bucket_cache = node.bucket_counters().cache_bytes,
                      .cursor_caches = cursors::BatchCache::bytes_of_all(),
@@ -26,10 +26,11 @@ health::MemoryFacts MemoryMeter::facts(const Config& config, node::Node& node, s
   largest.connections = max_connections_ * connection_bytes(config);
   const PoolBytes in_use = bytes_by_pool(used);
   const PoolBytes sizes = bytes_by_pool(largest, config.shards);
+  const bool shards_are_busy = heap_ && now - heap_->time < 2 * kMeasurementInterval;
   health::MemoryFacts facts{.limit_bytes = config.memory_bytes,
                             .min_bytes = min_memory_bytes(config.shards),
                             .used_bytes = stats::process_figures().private_bytes + used.socket_buffers,
-                            .heap_bytes = heap_bytes()};
+                            .heap_bytes = shards_are_busy ? heap_->bytes : heap_bytes()};
   for (std::size_t i = 0; i < kMemoryPools.size(); ++i) {
     facts.pools.push_back({std::string(kMemoryPools[i].name), in_use[i], sizes[i]});
   }

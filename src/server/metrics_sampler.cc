@@ -166,7 +166,7 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
       .links = link_facts(context_.node.links().all(), loop_.now()),
       .backup = std::move(backup),
       .mirrors = admin::summarize_mirrors(*view, loop_.wall_ms())};
-  metrics.memory = context_.memory->facts(context_.config, context_.node, metrics.connections);
+  metrics.memory = context_.memory->facts(context_.config, context_.node, metrics.connections, loop_.now());
   add_security(*view, metrics);
   return metrics;
 }

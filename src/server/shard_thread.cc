@@ -10,12 +10,12 @@
 #include "base/partition_names.h"
 #include "kafka/request.h"
 #include "node/node_table.h"
+#include "server/allocator.h"
 
 namespace walrus::server {
 namespace {
 
 constexpr auto kReplyPoll = std::chrono::milliseconds(5);
-constexpr auto kMeasurementInterval = std::chrono::milliseconds(500);
 
 }  // namespace
 
@@ -83,11 +83,15 @@ void ShardThread::open_client_side(ThreadContext& context) {
 
 /// A timer is late by as long as the loop was kept from its work.
 void ShardThread::measure_later() {
-  measurement_ = loop_.after(kMeasurementInterval, [this, due = loop_.now() + kMeasurementInterval] {
+  const io::TimePoint now = loop_.now();
+  const io::Duration delay = kMeasurementInterval - now.time_since_epoch() % kMeasurementInterval;
+  measurement_ = loop_.after(delay, [this, due = now + delay] {
     shard_->counters()->loop_delays.add(loop_.now() - due);
     MemoryAmounts used = shard_->memory();
     used += sessions_->memory();
-    if (std::exchange(reported_memory_, used) != used) context_.report_memory(shard_->number(), used);
+    if (std::exchange(reported_memory_, used) != used) {
+      context_.report_memory(shard_->number(), used, MemoryMeter::Heap{heap_bytes(), loop_.now()});
+    }
     measure_later();
   });
 }

@@ -50,8 +50,8 @@ struct ThreadContext {
   std::shared_ptr<MemoryMeter> memory = std::make_shared<MemoryMeter>();  ///< on the node loop
 
   /// Any thread. As MemoryMeter::set().
-  void report_memory(std::size_t loop, const MemoryAmounts& used) const {
-    node_loop.post([meter = memory, loop, used] { meter->set(loop, used); });
+  void report_memory(std::size_t loop, const MemoryAmounts& used, std::optional<MemoryMeter::Heap> heap = {}) const {
+    node_loop.post([meter = memory, loop, used, heap] { meter->set(loop, used, heap); });
   }
 };
 
