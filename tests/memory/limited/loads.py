@@ -21,12 +21,17 @@ from network import address_of
 
 MIB = 1 << 20
 GZIP = 1
+EARLIEST = -2
 SMALL_PARTITIONS = 300
 # Partitions and configs.
 TOPICS: dict[str, tuple[int, dict[str, str]]] = {
     "small": (SMALL_PARTITIONS, {}), "large": (24, {}), "light": (NODES, {}), "searched": (100, {}), "transient": (99, {}),
     "keyed": (NODES, {"cleanup.policy": "compact", "segment.bytes": str(8 * MIB)}),
     "recompressed": (NODES, {"compression.type": "zstd"})}
+# For a soak, whose records would fill the disk. The topics "light" and "searched" keep theirs.
+SHORT_RETENTION = {"retention.ms": "60000", "segment.ms": "60000"}
+SHORT_LIVED = ("small", "large", "transient", "recompressed")
+SOAK_PAUSE_SECONDS = 5
 
 
 def log_lines() -> bytes:
@@ -53,12 +58,13 @@ async def create(link: Link, topic: str, partitions: int, configs: dict[str, str
 
 
 class Loads:
-    def __init__(self, clients: Clients) -> None:
-        self.clients, self.done = clients, clients.done
+    def __init__(self, clients: Clients, is_soak: bool) -> None:
+        self.clients, self.done, self.is_soak = clients, clients.done, is_soak
         self.ledgers = [Topic("small", batch([os.urandom(100)])), Topic("large", batch([os.urandom(900_000)])),
                         Topic("light", batch([b"x"]))]
         self.log_lines = log_lines()
         self.numbers = itertools.count()
+        self.starts: dict[tuple[str, int], tuple[float, dict[int, int]]] = {}  # by topic and host: when they were asked for, and offsets
 
     def all(self) -> dict[str, tuple[int, Callable[[int], Awaitable[None]]]]:
         """By name: the number of clients, and what one of them does until its connection is lost."""
@@ -79,10 +85,16 @@ class Loads:
         """`done[load] += await …` would overwrite what other clients have counted meanwhile."""
         self.done[load] += has_succeeded
 
+    def forget_short_lived(self) -> None:
+        for topic in self.ledgers:
+            if self.is_soak and topic.name in SHORT_LIVED:
+                topic.acknowledged.clear()
+
     async def prepare(self) -> None:
         async with self.clients.connect(1) as link:
             for topic, (partitions, configs) in TOPICS.items():
-                assert await create(link, topic, partitions, configs) == 0, topic
+                retention = SHORT_RETENTION if self.is_soak and topic in SHORT_LIVED else {}
+                assert await create(link, topic, partitions, configs | retention) == 0, topic
             for index in range(TOPICS["searched"][0]):
                 assert await self.write(link, "searched", [index], self.log_lines), index
 
@@ -99,17 +111,28 @@ class Loads:
             link.writer.write(frame * depth)
             while topic.note(await link.receive()):
                 self.done[topic.name] += 1
-                await asyncio.sleep(0.05 if depth == 1 else 0)
+                await asyncio.sleep(0.05 if depth == 1 else SOAK_PAUSE_SECONDS * self.is_soak)
                 link.writer.write(frame)
+
+    async def fetch_of_start(self, topic: str, host: int, led: list[int]) -> bytes:
+        """A request for the oldest records of these partitions. Under retention they are looked up every few seconds."""
+        asked_at, offsets = self.starts.get((topic, host), (0.0, {}))
+        if self.is_soak and time.monotonic() - asked_at > SOAK_PAUSE_SECONDS:
+            self.starts[topic, host] = time.monotonic(), offsets
+            wanted = [{"Name": topic, "Partitions": [{"PartitionIndex": index, "Timestamp": EARLIEST} for index in led]}]
+            async with self.clients.connect(host) as link:
+                found = (await link.ask("ListOffsets", 2, {"ReplicaId": -1, "Topics": wanted}))["Topics"][0]["Partitions"]
+            offsets |= {each["PartitionIndex"]: each["Offset"] for each in found if each["ErrorCode"] == 0}
+        return bytes(write_request(self.clients.schemas["Fetch"], 11, fetch_request(topic, {each: offsets.get(each, 0) for each in led})))
 
     async def consume(self, number: int) -> None:
         """Reads the start of a backlog again and again."""
         topic = "large" if number % 2 else "small"
         host, led = self.clients.route(topic, number // 2)
-        frame = write_request(self.clients.schemas["Fetch"], 11, fetch_request(topic, dict.fromkeys(led, 0)))
+        frame = await self.fetch_of_start(topic, host, led)
         async with self.clients.connect(host) as link:
             while True:
-                link.writer.write(frame)
+                link.writer.write(await self.fetch_of_start(topic, host, led) if self.is_soak else frame)
                 self.count("consumers", len(await link.receive()) > 100 * len(led))
                 await asyncio.sleep(10)
 
@@ -119,8 +142,7 @@ class Loads:
         with socket.socket() as link:
             link.setblocking(False)
             await loop.sock_connect(link, (address_of(host), KAFKA_PORT))
-            frame = write_request(self.clients.schemas["Fetch"], 11, fetch_request("large", dict.fromkeys(led, 0)))
-            await loop.sock_sendall(link, 20 * frame)
+            await loop.sock_sendall(link, 20 * await self.fetch_of_start("large", host, led))
             while await loop.sock_recv(link, 16_384):
                 self.done["slow readers"] += 1
                 await asyncio.sleep(1)

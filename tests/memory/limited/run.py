@@ -15,6 +15,7 @@ import shutil
 import signal
 import socket
 import ssl
+import statistics
 import struct
 import sys
 import tempfile
@@ -34,16 +35,17 @@ from nodes import until
 
 VOLUME_BYTES_PER_SECOND = 20_000_000
 KILLED = 3
+MAX_GROWTH = 1.1
 
 
 class LimitedCluster(Walrus):
     def __init__(self, folder: pathlib.Path, chosen: argparse.Namespace, mebibytes: int, stack: contextlib.ExitStack) -> None:
         self.volumes = [stack.enter_context(emulated_volume(chosen.programs["emulated-volume"], str(folder), chosen.volume_bytes))
-                        for _ in range(NODES)]
+                        for _ in range(NODES if chosen.volume_bytes else 0)]
         super().__init__(Network(NODES, folder, stack), folder, chosen, stack)  # its hosts see the mounts that exist by now
         self.limit = mebibytes * MIB
         self.groups = {host: stack.enter_context(memory_group(str(host), self.limit)) for host in self.network.hosts}
-        self.data = {host: volume.path / "data" for host, volume in zip(self.network.hosts, self.volumes)}
+        self.data = {host: (self.volumes[host - 1].path if self.volumes else folder) / f"data{host}" for host in self.network.hosts}
         self.asking: dict[int, Any] = {}
         for host in self.network.hosts:  # single packets would fill the machine's processors
             run("ip link set eth0 gso_max_segs 16; ethtool -K eth0 tso on gso on", self.network.inside(host))
@@ -52,7 +54,7 @@ class LimitedCluster(Walrus):
         return [*self.groups[host].entering(), *super().command(host), "--http-api=full"]
 
     def start_empty(self, host: int) -> None:
-        with self.volumes[host - 1].unlimited():
+        with self.volumes[host - 1].unlimited() if self.volumes else contextlib.nullcontext():
             shutil.rmtree(self.data[host])
         self.start(host)
 
@@ -90,8 +92,11 @@ class Watch:
         self.charged = self.sockets = 0
         self.fullest: dict[str, Any] = {"heap_bytes": 0}  # a node's report when its heap was largest
         self.pools: collections.Counter[str] = collections.Counter()
+        self.history: dict[int, list[int]] = {host: [] for host in cluster.groups if host != KILLED}  # of private bytes
 
     def sample(self) -> None:
+        for host, history in self.history.items():
+            history.append(self.cluster.groups[host].private_bytes())
         for host, group in self.cluster.groups.items():
             self.sockets = max(self.sockets, group.socket_bytes())
             self.charged = max(self.charged, group.private_bytes() + group.socket_bytes())
@@ -104,13 +109,23 @@ class Watch:
             await asyncio.to_thread(self.sample)
             await asyncio.sleep(0.2)
 
+    def check_growth(self) -> list[str]:
+        """The first fifth of the time fills the pools."""
+        faults = []
+        for host, history in self.history.items():
+            fifth = len(history) // 5
+            medians = [statistics.median(history[part * fifth:(part + 1) * fifth]) / MIB for part in range(5)]
+            print(f"node {host}, the median of each fifth of the time:", ", ".join(f"{each:.0f}" for each in medians), "MiB")
+            faults += [f"node {host} has grown"] if medians[-1] > MAX_GROWTH * medians[1] else []
+        return faults
+
     def private_mebibytes(self) -> list[int]:
         return [group.private_bytes() // MIB for group in self.cluster.groups.values()]
 
 
 async def apply_loads(cluster: LimitedCluster, chosen: argparse.Namespace, watch: Watch) -> tuple[Loads, list[str]]:
     """Returns the loads, and what went wrong."""
-    loads = Loads(Clients(cluster.schemas, ssl.create_default_context(cafile=cluster.folder / "ca.crt")))
+    loads = Loads(Clients(cluster.schemas, ssl.create_default_context(cafile=cluster.folder / "ca.crt")), chosen.soak)
     await loads.prepare()
     names = chosen.load or list(loads.all())
     tasks = [asyncio.create_task(keep_trying(functools.partial(loads.clients.follow_leaders, list(TOPICS), 1))),
@@ -123,6 +138,7 @@ async def apply_loads(cluster: LimitedCluster, chosen: argparse.Namespace, watch
         before = loads.done.copy()
         await asyncio.sleep(chosen.seconds)
         done = loads.done - before
+        loads.forget_short_lived()
         print(f"{title}: {watch.private_mebibytes()} MiB;", ", ".join(f"{name} {done[name]}" for name in names), flush=True)
         faults += [f"{title}: no write of the load {name}" for name in ("small", "light") if name in names and not done[name]]
     for task in tasks:
@@ -144,6 +160,7 @@ def measure(chosen: argparse.Namespace, mebibytes: int, stack: contextlib.ExitSt
                for host, process in cluster.processes.items() if process.poll() is not None]
     if cluster.limit and watch.charged > cluster.limit:
         faults.append("with its sockets, a node has exceeded the limit")
+    faults += watch.check_growth() if chosen.soak else []
     heap = watch.fullest
     print(f"peak of a node with its sockets: {watch.charged // MIB} MiB; of the sockets: {watch.sockets // MIB} MiB")
     print(f"largest heap: {heap['heap_bytes'] // MIB} MiB, {heap['unaccounted_bytes'] / heap['heap_bytes']:.0%} of it unaccounted")
@@ -169,10 +186,13 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--rounds", type=int, default=1, help="how often the phases are repeated")
     parser.add_argument("--load", action="append", help="only this one; may be repeated")
     parser.add_argument("--no-faults", action="store_true", help="only the first phase")
-    parser.add_argument("--volume-bytes", type=int, default=VOLUME_BYTES_PER_SECOND, help="a second (default: %(default)s)")
+    parser.add_argument("--volume-bytes", type=int, default=VOLUME_BYTES_PER_SECOND, help="a second; 0: the real disk (default: %(default)s)")
+    parser.add_argument("--soak", action="store_true", help="an hour of paced loads with a short retention; fails if a node grows")
     parser.add_argument("--shards", type=int, default=1, help="of walrusd (default: 1)")
     parser.add_argument("--directory", dest="build", type=lambda text: pathlib.Path(text).resolve(), required=True, help=argparse.SUPPRESS)
     parser.add_argument("--programs", nargs="+", type=os.path.abspath, required=True, help=argparse.SUPPRESS)
+    if parser.parse_args().soak:
+        parser.set_defaults(mebibytes=[256], seconds=120, rounds=10, volume_bytes=0)
     chosen = parser.parse_args()
     chosen.programs = {os.path.basename(path): path for path in chosen.programs}
     chosen.walrusd, chosen.walrus_cli, chosen.tls = chosen.programs["walrusd"], chosen.programs["walrus-cli"], True
