@@ -131,9 +131,8 @@ bool Authorizer::names_local_user(const TokenUser& user) const {
 }
 
 Status Authorizer::check_token_user(const TokenUser& user) const {
-  constexpr std::uint32_t kTokensLevel = 9;  // Principal::groups is stored
   WALRUS_TRY(check_current());
-  if (metadata_.view()->level() < kTokensLevel) {
+  if (!metadata_.view()->has(metadata::Feature::kTokens)) {
     return fail(ErrorCode::kUnavailable, "tokens need metadata level 9, and so the upgrade of all nodes");
   }
   if (!access_) {

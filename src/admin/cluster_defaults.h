@@ -1,8 +1,8 @@
 // Changes the cluster-wide defaults of topic configs. Clients name them as broker configs: `log.retention.ms` is the
 // default of `retention.ms`. Works on any node.
 //
-// Failure: those of call.h; kInvalidArgument and kRefused with the config and the reason; kUnsupported below
-// metadata::kClusterDefaultsLevel.
+// Failure: those of call.h; kInvalidArgument and kRefused with the config and the reason; kUnsupported without
+// Feature::kClusterDefaults.
 #pragma once
 
 #include <string_view>

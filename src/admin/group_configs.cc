@@ -255,7 +255,7 @@ io::Flow<Status> alter_group_configs(Call call, ConfigChange change) {
       // to name it, the caller becomes the user who set it.
       const Status allowed = authorize_dead_topic(call, view, dead);
       if (dead != metadata::text_in(before, metadata::kDeadTopicConfig)) WALRUS_TRY(allowed);
-      if (allowed && call.caller && view.level() >= metadata::kQueueUsersLevel) {
+      if (allowed && call.caller && view.has(metadata::Feature::kQueueUsers)) {
         *set.mutable_dead_topic_set_by() = metadata::to_message(call.caller->principal());
       }
     }

@@ -84,7 +84,7 @@ std::vector<MirrorSummary> summarize_mirrors(const metadata::View& view, std::in
   for (const auto& [name, mirror] : view.mirrors().by_name) {
     MirrorSummary summary{.name = name, .paused = mirror->config.paused()};
     for (const auto& [id, progress] : mirror->partitions) summary.lag.add(*progress, now_ms);
-    summary.is_new = mirror->topics_ms == 0 && view.level() >= metadata::kPromotionLevel;
+    summary.is_new = mirror->topics_ms == 0 && view.has(metadata::Feature::kPromotions);
     if (mirror->topics_ms != 0) {
       summary.lag.seconds = std::max(summary.lag.seconds, seconds_since(mirror->topics_ms, now_ms));
     }

@@ -149,7 +149,7 @@ std::vector<std::string> drain_effects(const metadata::View& view, NodeId node, 
   }
   if (load.stranded > 0) {
     effects.push_back(fmt::format("Replicas that {}, since no other node can take them: {}.{}",
-                                  view.level() >= metadata::kDiskUseLevel ? "stay on the node" : "are dropped",
+                                  view.has(metadata::Feature::kDiskUse) ? "stay on the node" : "are dropped",
                                   load.stranded, some_are_down ? "" : " A restart needs no drain."));
   }
   return effects;

@@ -17,7 +17,7 @@ bool means_user_rate(const metadata::View& view, const metadata::SetQuota& chang
   if (!view.access() || change.has_client_id()) return false;
   const auto user = view.access()->users.find(change.user());
   if (user == view.access()->users.end()) return false;
-  if (view.level() < metadata::kQuotasLevel) return true;
+  if (!view.has(metadata::Feature::kQuotas)) return true;
   return user->second.bytes_per_second != 0 &&
          (!view.quotas() || view.quotas()->rate_of(entity_of(change), metadata::QuotaKind::kProduce) == 0);
 }

@@ -3,7 +3,7 @@
 // A user can also have a user rate, which limits its reads and writes together, in all protocols. Kafka's tools see and
 // change that rate as the user's `producer_byte_rate`, unless the user has a quota of this name.
 //
-// Failure: those of call.h; kInvalidArgument with the reason; kUnsupported below metadata::kQuotasLevel.
+// Failure: those of call.h; kInvalidArgument with the reason; kUnsupported without Feature::kQuotas.
 #pragma once
 
 #include <map>

@@ -54,7 +54,7 @@ void add_defaults(const TopicDefaults& defaults, metadata::TopicSettings& settin
 /// Adds the retention that a user has chosen through options to `configs`, where no cluster-wide default replaces it.
 metadata::TopicConfigs with_chosen_retention(const View& view, const metadata::TopicSettings& chosen,
                                              metadata::TopicConfigs configs) {
-  if (view.level() < metadata::kClusterDefaultsLevel) return configs;
+  if (!view.has(metadata::Feature::kClusterDefaults)) return configs;
   const metadata::TopicConfigs values = metadata::configs_of_options(
       {.retention_ms = chosen.retention_ms(), .retention_bytes = chosen.retention_bytes()});
   if (chosen.has_retention_ms()) configs["retention.ms"] = values.at("retention.ms");

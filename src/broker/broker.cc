@@ -27,8 +27,8 @@ constexpr std::chrono::milliseconds kWakePause{200};
 constexpr std::chrono::milliseconds kHandOverPause{20};
 
 void follow_level(const metadata::View& view, storage::ShardStore& store, replication::Bundler& bundler) {
-  if (view.level() >= metadata::kWalBypassLevel) store.enable_wal_bypass();
-  if (view.level() >= replication::kBundleLevel) bundler.enable();
+  if (view.has(metadata::Feature::kWalBypass)) store.enable_wal_bypass();
+  if (view.has(metadata::Feature::kBundles)) bundler.enable();
 }
 
 }  // namespace

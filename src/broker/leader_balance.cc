@@ -61,7 +61,7 @@ std::vector<metadata::LeaderMove> LeaderBalance::moves(const metadata::View& vie
   if (!cause_) return {};
   if (!even_ && time >= next_plan_) {
     const auto movable = [&view, cause = cause_->version](const metadata::PartitionInfo& partition) {
-      return view.level() >= metadata::kBalanceLevel && may_move(partition, cause);
+      return view.has(metadata::Feature::kBalance) && may_move(partition, cause);
     };
     planned_ = metadata::plan_leader_moves(view, movable);
     next_plan_ = time + view.scan_interval();

@@ -15,7 +15,6 @@
 namespace walrus::consumer_groups {
 namespace {
 
-constexpr std::uint32_t kMinLevel = 2;  // the metadata level that has the commands for consumer groups
 constexpr auto kSweepInterval = 60s;
 constexpr int kSweepSteps = 60;
 constexpr auto kIdleTime = 10min;
@@ -67,7 +66,7 @@ Coordinator::~Coordinator() = default;
 GroupError Coordinator::check_coordinator(std::string_view name) const {
   if (stopping_ || !metadata_.in_contact()) return GroupError::kNotCoordinator;
   const metadata::ViewPtr view = metadata_.view();
-  if (view->level() < kMinLevel) return GroupError::kCoordinatorNotAvailable;
+  if (!view->has(metadata::Feature::kConsumerGroups)) return GroupError::kCoordinatorNotAvailable;
   if (!metadata::valid_consumer_group(name, view->level())) return GroupError::kInvalidGroupId;
   return metadata::coordinator_of(*view, name) == self_ ? GroupError::kNone : GroupError::kNotCoordinator;
 }
@@ -187,14 +186,14 @@ void Coordinator::flush_responses(Group& group) {
       std::ranges::find_if(group.responses, [&](const auto& one) { return one.revision > group.recorded; });
   std::vector<DelayedResponse> ready(std::move_iterator(group.responses.begin()), std::move_iterator{first_waiting});
   group.responses.erase(group.responses.begin(), first_waiting);
-  const bool can_store_now = group.recorded_too_early && metadata_.view()->level() >= metadata::kStoredMembersLevel;
+  const bool can_store_now = group.recorded_too_early && metadata_.view()->has(metadata::Feature::kStoredMembers);
   if (!group.recording && (group.recorded != group.members.revision() || can_store_now)) record(group);
   for (DelayedResponse& response : ready) response.send(GroupError::kNone);
 }
 
 void Coordinator::record(Group& group) {
   group.recording = true;
-  group.recorded_too_early = metadata_.view()->level() < metadata::kStoredMembersLevel;
+  group.recorded_too_early = !metadata_.view()->has(metadata::Feature::kStoredMembers);
   const std::uint64_t revision = group.members.revision();
   ChangeWriter::Change change;
   change.set_group(group.name);
@@ -306,7 +305,7 @@ void Coordinator::heartbeat(const std::string& group, const MemberName& member, 
 }
 
 void Coordinator::assigned_heartbeat(const std::string& group, MemberHeartbeat request, HeartbeatDone done) {
-  if (metadata_.view()->level() < metadata::kAssignedGroupsLevel) {
+  if (!metadata_.view()->has(metadata::Feature::kAssignedGroups)) {
     return done({.error = GroupError::kCoordinatorNotAvailable, .message = "this needs the upgrade of all nodes"});
   }
   const bool joins = request.epoch == kJoinEpoch;
@@ -335,7 +334,7 @@ void Coordinator::assigned_heartbeat(const std::string& group, MemberHeartbeat r
 }
 
 void Coordinator::ensure_empty_share_group(const std::string& group, Done done) {
-  if (metadata_.view()->level() < metadata::kAssignedGroupsLevel) return done(GroupError::kCoordinatorNotAvailable);
+  if (!metadata_.view()->has(metadata::Feature::kAssignedGroups)) return done(GroupError::kCoordinatorNotAvailable);
   open_and_run(group, [this, done = std::move(done)](Group* open, GroupError error) mutable {
     if (open == nullptr) return done(error);
     if (open->members.make_share_group(loop_.now()) != GroupError::kNone) return done(GroupError::kGroupIdNotFound);

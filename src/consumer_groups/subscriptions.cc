@@ -16,7 +16,7 @@ constexpr int kMaxRecordedTopics = 1'000;
 void add_subscriptions(const metadata::View& view, const Membership& members, metadata::CommitOffsets::Change& change) {
   const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(view, change.group());
   const bool is_share = members.type() == GroupType::kShare;
-  if (!known || view.level() < (is_share ? metadata::kQueueUsersLevel : metadata::kSubscriptionsLevel)) return;
+  if (!known || !view.has(is_share ? metadata::Feature::kQueueUsers : metadata::Feature::kSubscriptions)) return;
   const auto add = [&](PartitionId topic) {
     const bool is_kept = is_share && known->type == GroupType::kShare && known->subscribes_to(topic);
     if (!is_kept && change.subscribed_topics_size() < kMaxRecordedTopics) change.add_subscribed_topics(topic.value());

@@ -147,7 +147,7 @@ metadata::Command begin_pass(const DuePass& due, NodeId cleaner, const PassedTim
 }  // namespace
 
 void CleaningPlanner::add(const metadata::PartitionInfo& partition) {
-  if (view_.level() < metadata::kCompactionLevel || !partition.topic->options.compacted) return;
+  if (!view_.has(metadata::Feature::kCompaction) || !partition.topic->options.compacted) return;
   const std::optional<metadata::CleaningPass>& pass = partition.cleaning->pass;
   if (!pass) {
     if (const auto found = due_pass(view_, partition, time_)) due_.push_back(*found);

@@ -115,8 +115,8 @@ metadata::Degradation Controller::own_degradation(const metadata::View& view) {
   using enum metadata::Degradation;
   if (link_meter_ != nullptr && link_pace_.evaluate(link_meter_->sum(), loop_.now())) health_check_.note_slow_link();
   const metadata::Degradation found = health_check_.evaluate(view.version(), usual_pace());
-  if (found == kDiskFailing && view.level() < metadata::kDiskLevel) return kDiskSlow;
-  return found == kLinkSlow && view.level() < metadata::kUnstableLevel ? kStarved : found;
+  if (found == kDiskFailing && !view.has(metadata::Feature::kDiskStates)) return kDiskSlow;
+  return found == kLinkSlow && !view.has(metadata::Feature::kUnstableNodes) ? kStarved : found;
 }
 
 void Controller::tick() {
@@ -132,7 +132,7 @@ void Controller::tick() {
   // go to the Raft leader alone, so a new one has heard none.
   const bool stood_still = 2 * (now - std::exchange(last_tick_, now)) > limits::kSuspectAfter;
   const bool was_alone = leader && now - std::exchange(led_at_, now) > limits::kSuspectAfter;
-  if (stood_still || was_alone || (elected && view->level() < metadata::kDegradationLevel)) liveness_.reset(now);
+  if (stood_still || was_alone || (elected && !view->has(metadata::Feature::kDegradation))) liveness_.reset(now);
   if (stood_still || elected) departed_ = DepartedNodes(repair_grace_);
   if (elected) overdue_ = OverdueHandovers();
   leading_ = leads;
@@ -160,7 +160,7 @@ void Controller::send_heartbeats(const metadata::View& view, std::optional<NodeI
   const bool electing =
       loop_.now() - led_at_ <= kElectionTime && loop_.now() - heard_at_ <= 2 * limits::kHeartbeatInterval;
   if (!leader && !electing) return;
-  const bool to_all = view.level() >= metadata::kDegradationLevel;
+  const bool to_all = view.has(metadata::Feature::kDegradation);
   peer::Heartbeat heartbeat;
   heartbeat.set_node_id(self_.value());
   heartbeat.set_version(view.version());
@@ -321,7 +321,7 @@ void Controller::propose_evictions(const metadata::View& view, std::vector<metad
   // counts. The view may still be replaying the log, so "now" is the index of a proposal.
   const metadata::BackupState& backup = view.backup().state;
   const bool claimed = eviction_due_since_ && std::max(backup.confirmed(), backup.unrivalled()) >= *eviction_due_since_;
-  if (commands.empty() || view.level() < metadata::kClaimLevel || claimed) {
+  if (commands.empty() || !view.has(metadata::Feature::kBucketClaims) || claimed) {
     eviction_due_since_.reset();
     code_probe<"segments are evicted">(!commands.empty());
     for (metadata::Command& command : commands) propose(std::move(command));

@@ -209,8 +209,8 @@ io::Flow<Status> Failover::seal_and_open_next(metadata::PartitionPtr partition, 
   complete.set_bytes(found.bytes);
   complete.set_latest_ms(found.latest_ms);
   complete.set_weaker_fsync(weaker_fsync_ || found.lost_unwritten);
-  complete.set_unconfirmed(found.unconfirmed && metadata_.view()->level() >= metadata::kUnconfirmedSealLevel);
-  complete.set_avoid_leader(metadata_.view()->level() >= metadata::kUnstableLevel);
+  complete.set_unconfirmed(found.unconfirmed && metadata_.view()->has(metadata::Feature::kUnconfirmedSeals));
+  complete.set_avoid_leader(metadata_.view()->has(metadata::Feature::kUnstableNodes));
   for (const NodeId holder : found.holders) complete.add_holders(holder.value());
   co_return co_await io::completion<Status>([&](auto done) {
     // The new view ends this flow before the proposal completes, so the callback writes the log line by itself.

@@ -65,11 +65,12 @@ std::vector<metadata::Command> plan_node_states(const metadata::View& view, cons
   for (const auto& [id, node] : view.nodes()) {
     const bool up = node.state == metadata::NodeState::kUp;
     const bool alive = id == self || liveness.alive(id, now);
-    const bool knows_degradation = view.level() >= metadata::kDegradationLevel;
+    const bool knows_degradation = view.has(metadata::Feature::kDegradation);
     const std::optional<metadata::Degradation> judged = liveness.degradation(id, now);
     const bool is_back = node.state == metadata::NodeState::kDown && (judged || id == self);
     metadata::Degradation degradation = knows_degradation ? judged.value_or(node.degradation) : node.degradation;
-    if (degradation == metadata::Degradation::kUnstable && view.level() < metadata::kUnstableLevel) degradation = {};
+    if (degradation == metadata::Degradation::kUnstable && !view.has(metadata::Feature::kUnstableNodes))
+      degradation = {};
     if (up && id != self && liveness.lost(id, now)) {
       commands.push_back(set_state(node, metadata::NodeState::kDown));
     } else if (alive && (up ? degradation != node.degradation : is_back)) {

@@ -11,7 +11,7 @@ constexpr auto kRetryDelay = std::chrono::milliseconds(20);
 // with the longest names of a group, a topic and two users.
 static_assert(limits::kMaxGroupBytesPerProposal + kMaxQueueBytes + 7 * limits::kKiB <= limits::kMaxCommandBytes);
 
-/// Clears the fields that nodes below metadata::kQueueUsersLevel would not store.
+/// Clears the fields that nodes without Feature::kQueueUsers would not store.
 void clear_newer_fields(metadata::QueueState& queue) {
   queue.mutable_settings()->clear_dead_topic_set_by();
   queue.mutable_settings()->clear_subscriber();
@@ -55,8 +55,8 @@ CursorFlusher::Batch CursorFlusher::take_batch(metadata::CommitCursors& commit) 
     if (group->record().ended() || !group->record().changed()) continue;
     metadata::CommitCursors::Position& position = *commit.add_positions();
     group->write(position);
-    if (metadata_.view()->level() < metadata::kReadingGroupsLevel) position.clear_reads();
-    if (metadata_.view()->level() < metadata::kQueueUsersLevel && position.has_queue()) {
+    if (!metadata_.view()->has(metadata::Feature::kReadingGroups)) position.clear_reads();
+    if (!metadata_.view()->has(metadata::Feature::kQueueUsers) && position.has_queue()) {
       clear_newer_fields(*position.mutable_queue());
     }
     bytes += position.ByteSizeLong();

@@ -79,7 +79,7 @@ Status GroupTable::admit(const std::string& name, bool is_shared, const metadata
   const std::uint64_t cost = metadata::cost_of(name, metadata::GroupInfo()).bytes;
   // The work queues of a share group are made one by one, and that group exists already.
   WALRUS_TRY(is_shared ? metadata::check_budget(*view, cost) : metadata::check_growth(*view, cost));
-  if (is_shared && view->level() >= metadata::kBudgetLevel) return {};
+  if (is_shared && view->has(metadata::Feature::kBudget)) return {};
   if (groups_.size() > limits::kMaxGroups) {
     std::erase_if(groups_, [](const auto& known) { return known.second->record().deleted(); });
   }
@@ -216,7 +216,7 @@ void GroupTable::freeze() {
   expiry_.cancel();
   for (auto& [name, group] : groups_) {
     group->freeze();
-    if (metadata_.view()->level() >= metadata::kAssignedGroupsLevel) group->hand_over_leases();
+    if (metadata_.view()->has(metadata::Feature::kAssignedGroups)) group->hand_over_leases();
   }
 }
 

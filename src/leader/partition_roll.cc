@@ -78,7 +78,7 @@ void PartitionLeader::roll_without_slow_replicas() {
 }
 
 void PartitionLeader::start_roll(bool only_for_leader) {
-  prefers_transfer_ = only_for_leader && idle() && context_.metadata.view()->level() >= metadata::kTransferLevel;
+  prefers_transfer_ = only_for_leader && idle() && context_.metadata.view()->has(metadata::Feature::kLeaderTransfer);
   roll_.start(roll());
   on_progress();
 }

@@ -32,8 +32,8 @@ struct Context {
   std::shared_ptr<std::size_t> bytes_in_flight = std::make_shared<std::size_t>(0);
   std::size_t fetchers = 0;
 
-  /// The cluster's commands may have the fields of metadata::kPromotionLevel.
-  bool has_promotion_level() const { return metadata.view()->level() >= metadata::kPromotionLevel; }
+  /// The cluster's commands may have the fields of Feature::kPromotions.
+  bool has_promotion_level() const { return metadata.view()->has(metadata::Feature::kPromotions); }
 };
 
 /// A command to be completed by the caller.

@@ -91,10 +91,11 @@ class GroupSync {
     }
     unlisted_.erase(group.name);
     if (is_share_group(group) && !context_.has_promotion_level()) {
-      warn(group.name, fmt::format("is not copied: share groups need metadata level {}", metadata::kPromotionLevel));
+      warn(group.name,
+           fmt::format("is not copied: share groups need metadata level {}", level_of(metadata::Feature::kPromotions)));
     } else if (is_share_group(group) && !protocol::can_be_named(group.name)) {
       warn(group.name, "is not copied: no share group can have that name here");
-    } else if (group.name.empty() && context_.metadata.view()->level() < metadata::kUnnamedGroupLevel) {
+    } else if (group.name.empty() && !context_.metadata.view()->has(metadata::Feature::kUnnamedGroup)) {
       warn(group.name, "is not copied: its name is empty");
     } else if (group.name.size() > metadata::kMaxConsumerGroupBytes) {
       warn(group.name, "is not copied: its name is too long");

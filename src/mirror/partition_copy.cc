@@ -304,7 +304,7 @@ metadata::MirrorProgress PartitionCopy::report(const metadata::MirrorProgress& s
   next.set_revision(stored.revision() + 1);
   next.set_writer(writer_);
   next.set_reported_ms(loop_.wall_ms());
-  if (level >= metadata::kPromotionLevel) return next;
+  if (metadata::level_has(level, metadata::Feature::kPromotions)) return next;
   next.clear_needs_skip();
   next.clear_may_keep_deleted_keys();
   next.clear_tombstone_life_ms();

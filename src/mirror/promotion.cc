@@ -130,7 +130,7 @@ io::Flow<Result<PromotionRecord>> halt_and_promote(Context& context, PromotionRe
   if (!is_recorded) {
     record.add_warnings()->set_text(
         fmt::format("below metadata level {} the cuts may be higher than is shown, and are not recorded",
-                    metadata::kPromotionLevel));
+                    level_of(metadata::Feature::kPromotions)));
   }
   WALRUS_CO_TRY(co_await propose_promotion(context, record, is_recorded));
   co_return record;

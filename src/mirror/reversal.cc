@@ -308,8 +308,8 @@ class Reverser {
 
 io::Flow<Result<admin::BegunReversal>> reverse_topics(Context& context, admin::ReversalRequest request) {
   if (!context.has_promotion_level()) {
-    co_return fail(ErrorCode::kRefused,
-                   fmt::format("a reversal needs metadata level {}: upgrade all nodes", metadata::kPromotionLevel));
+    co_return fail(ErrorCode::kRefused, fmt::format("a reversal needs metadata level {}: upgrade all nodes",
+                                                    level_of(metadata::Feature::kPromotions)));
   }
   Reverser reverser(context, std::move(request));
   co_return co_await reverser.run();

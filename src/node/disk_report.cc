@@ -17,7 +17,7 @@ constexpr auto kDiskReportInterval = std::chrono::seconds(1);
 
 std::optional<metadata::Command> due_disk_report(const metadata::View& view, const storage::Volume& volume,
                                                  NodeId self) {
-  if (view.level() < metadata::kDiskUseLevel || view.nodes().size() < 2 || !view.is_up(self)) return std::nullopt;
+  if (!view.has(metadata::Feature::kDiskUse) || view.nodes().size() < 2 || !view.is_up(self)) return std::nullopt;
   const std::uint64_t size = volume.space().size_bytes;
   if (size == 0) return std::nullopt;
   const std::uint64_t used = size - std::min(size, volume.available().bytes);

@@ -345,7 +345,7 @@ io::Flow<> Node::hand_partitions_over() {
     const metadata::NodeInfo* self = now->find_node(id());
     return self != nullptr && self->degradation == metadata::Degradation::kStopping;
   };
-  if (!has_peers() || view()->level() < metadata::kDegradationLevel) co_return;
+  if (!has_peers() || !view()->has(metadata::Feature::kDegradation)) co_return;
   controller_->announce_stop();
   while (!is_announced() && loop_.now() - begun < limits::kSuspectAfter) co_await io::delay(loop_, kStopPoll);
   const io::Duration timeout = limits::kHandOverTimeout + extra_stop_time(*view());

@@ -50,8 +50,8 @@ io::Flow<Result<ProducerSnapshot>> ask_peer(const Context& context, const metada
   co_return snapshot;
 }
 
-/// Nodes before kProducerSnapshotLevel have forgotten the producers of older segments. Reading those after an upgrade
-/// would only make writers wait.
+/// Nodes before Feature::kProducerSnapshots have forgotten the producers of older segments. Reading those after an
+/// upgrade would only make writers wait.
 bool has_live_producers(const Context& context, const metadata::View& view, const metadata::SegmentInfo& segment,
                         Epoch sealed_at) {
   const metadata::Version since = view.producer_snapshots_since();

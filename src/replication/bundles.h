@@ -24,9 +24,6 @@ class Replicate;
 
 namespace walrus::replication {
 
-/// The metadata level from which all nodes understand bundles.
-inline constexpr std::uint32_t kBundleLevel = 8;
-
 class Bundler {
  public:
   Bundler(io::Loop& loop, io::Transport& transport);

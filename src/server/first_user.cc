@@ -11,8 +11,6 @@
 namespace walrus::server {
 namespace {
 
-/// Below this metadata level some nodes do not support users.
-constexpr std::uint32_t kUsersLevel = 3;
 constexpr auto kUserRetry = std::chrono::seconds(1);
 
 }  // namespace
@@ -26,7 +24,7 @@ void FirstUser::make() {
   const metadata::ViewPtr view = metadata_.view();
   const bool has_users = view->access() && !view->access()->users.empty();
   const bool only_first = command_.set_user().must() == metadata::SetUser::BE_FIRST;
-  if (begun_ || view->level() < kUsersLevel) return;
+  if (begun_ || !view->has(metadata::Feature::kUsers)) return;
   begun_ = true;
   if (has_users && only_first) return;  // decided once: deleting the last user must not bring this one back
   metadata_.propose(command_, [this, only_first](const Result<metadata::Applied>& applied) {

@@ -12,7 +12,8 @@
 
 namespace walrus::server {
 
-health::MemoryFacts MemoryMeter::facts(const Config& config, node::Node& node, std::size_t connections, io::TimePoint now) const {
+health::MemoryFacts MemoryMeter::facts(const Config& config, node::Node& node, std::size_t connections,
+                                       io::TimePoint now) const {
   const std::uint64_t of_metadata = metadata::memory_of(*node.view()) + node.metadata().status().log_memory_bytes;
   MemoryAmounts used{.bucket_cache = node.bucket_counters().cache_bytes,
                      .cursor_caches = cursors::BatchCache::bytes_of_all(),

@@ -23,8 +23,6 @@ namespace {
 
 constexpr auto kReminderInterval = std::chrono::seconds(5);
 constexpr auto kAdminStopPoll = std::chrono::milliseconds(10);
-/// Below this metadata level some nodes cannot read what Kafka clients write.
-constexpr std::uint32_t kKafkaLevel = 2;
 
 }  // namespace
 
@@ -150,7 +148,7 @@ namespace {
 
 /// True once Kafka clients may connect.
 bool prepare_for_kafka(const metadata::View& view, const ThreadContext& context) {
-  if (view.level() < kKafkaLevel) return false;
+  if (!view.has(metadata::Feature::kKafkaPort)) return false;
   // Kafka's clients give up when their login is refused.
   if (context.access_at_start.awaits_user && !view.access()) return false;
   return withdraw_former_listeners(context.node.metadata().client(), context.config.node_id, context.former_addresses);

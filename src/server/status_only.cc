@@ -1,14 +1,6 @@
 #include "server/status_only.h"
 
-#include <cstdint>
-
 namespace walrus::server {
-namespace {
-
-/// Released versions without the HTTP API support only lower levels.
-constexpr std::uint32_t kLevelOfHttpApi = 4;
-
-}  // namespace
 
 Result<bool> mark_status_only(io::Disk& disk, const std::string& directory, const Identity& identity,
                               const metadata::View* stored) {
@@ -17,7 +9,7 @@ Result<bool> mark_status_only(io::Disk& disk, const std::string& directory, cons
   if (text) return true;
   if (text.error().code != ErrorCode::kNotFound) return fail(text.error());
   const metadata::NodeInfo* self = stored != nullptr ? stored->find_node(identity.node_id) : nullptr;
-  if (self == nullptr || self->level >= kLevelOfHttpApi) return false;
+  if (self == nullptr || level_has(self->level, metadata::Feature::kHttpApi)) return false;
   WALRUS_TRY(disk.replace_file(path, ""));  // empty, so that it fits on a full disk
   return true;
 }

@@ -258,7 +258,7 @@ void Nemesis::damage_file(const Fault& fault) {
   constexpr std::array kStops = {FaultKind::kKill, FaultKind::kPowerCut, FaultKind::kPowerCut};
   const std::size_t moment = (fault.choice >> 32) % (kStops.size() + 1);
   const bool may_rejoin =
-      cluster_.newest_view()->level() >= metadata::kRejoinLevel && has_joined(cluster_.disk(fault.node));
+      cluster_.newest_view()->has(metadata::Feature::kRejoin) && has_joined(cluster_.disk(fault.node));
   if (moment < kStops.size()) harm_node(kStops.at(moment), fault.node, fault);
   io::SimDisk& disk = cluster_.disk(fault.node);
   const std::string path = fault.kind == FaultKind::kBadWitness ? damage_some_witness(disk, fault.choice)

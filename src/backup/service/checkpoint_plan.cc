@@ -80,7 +80,7 @@ CheckpointProgress update_checkpoint(metadata::StoredCheckpoint& checkpoint, con
     range.set_partition(frozen.id());
     range.set_deleted(partition == nullptr);
     const bool hopeful = partition && update_partition(frozen, *partition, now, cuts, range);
-    if (hopeful && now.level() >= metadata::kProducerSnapshotLevel) {
+    if (hopeful && now.has(metadata::Feature::kProducerSnapshots)) {
       progress.awaits_producers |= awaits_producers(frozen, *partition, range);
     }
     if (!range.behind()) continue;
@@ -96,7 +96,7 @@ std::expected<void, PartitionId> fall_back(metadata::StoredCheckpoint& checkpoin
                                            const metadata::StoredCheckpoint& last_complete) {
   using Range = metadata::StoredCheckpoint::Range;
   const metadata::Snapshot& state = checkpoint.state();
-  if (!torn.empty() && state.level() < metadata::kSharedObjectsLevel) return std::unexpected(*torn.begin());
+  if (!torn.empty() && !level_has(state.level(), metadata::Feature::kSharedObjects)) return std::unexpected(*torn.begin());
   for (const metadata::Snapshot::PartitionAborts& each : state.aborts()) {
     const bool is_tied = std::max(each.settled(), state.budget_since()) >= last_complete.state().version();
     if (is_tied && torn.contains(PartitionId(each.partition()))) return std::unexpected(PartitionId(each.partition()));

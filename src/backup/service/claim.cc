@@ -70,7 +70,7 @@ io::Flow<Status> claim_timeline(const Context& context, Timeline timeline, metad
     const metadata::ViewPtr view = context.metadata.view();
     const metadata::BackupState& state = view->backup().state;
     if (state.timeline() != timeline) break;
-    if (view->level() < metadata::kClaimLevel || state.confirmed() > version) co_return Status();
+    if (!view->has(metadata::Feature::kBucketClaims) || state.confirmed() > version) co_return Status();
     Status step;
     if (metadata::claim_in_flight(state)) {
       step = co_await confirm(context, {timeline, state.claim().number(), state.claim().token()});

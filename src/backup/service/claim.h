@@ -14,13 +14,13 @@
 namespace walrus::backup {
 
 /// Ends once a claim that began after `version` is confirmed: whoever continues the timeline knows that version.
-/// Does nothing below metadata::kClaimLevel.
+/// Does nothing without Feature::kBucketClaims.
 io::Flow<Status> claim_timeline(const Context& context, Timeline timeline, metadata::Version version);
 
 /// kFenced if the bucket has a rival's claim. It writes nothing, so a rival does not learn of this cluster.
 io::Flow<Status> expect_own_claims(const Context& context, Timeline timeline);
 
-/// Versions before metadata::kClaimLevel write no claims, so only their checkpoints reveal them as rivals. kFenced if
+/// Versions before Feature::kBucketClaims write no claims, so only their checkpoints reveal them as rivals. kFenced if
 /// one of `listed` cannot have been begun by this cluster.
 io::Flow<Status> expect_own_checkpoints(const Context& context, Timeline timeline, std::vector<CheckpointName> listed);
 /// Lists all checkpoints of the timeline, and checks them as above.

@@ -31,7 +31,7 @@ const std::string kTimelineWork = "timeline";
 /// True if the view has this report already.
 io::Flow<bool> report_bucket(metadata::MetadataClient& metadata, NodeId self, metadata::NodeBucket report) {
   const metadata::ViewPtr view = metadata.view();
-  if (view->find_node(self) == nullptr || view->level() < metadata::kBackupLevel) co_return false;
+  if (view->find_node(self) == nullptr || !view->has(metadata::Feature::kBackup)) co_return false;
   report.set_node_id(self.value());
   report.set_incarnation(view->find_node(self)->incarnation);
   if (report.SerializeAsString() == metadata::bucket_of_node(*view, self).SerializeAsString()) co_return true;
@@ -46,7 +46,7 @@ io::Flow<bool> report_bucket(metadata::MetadataClient& metadata, NodeId self, me
 io::Flow<> report_directory(const Context& context) {
   const metadata::ViewPtr view = context.metadata.view();
   const metadata::NodeInfo* const node = view->find_node(context.options.self);
-  if (node == nullptr || view->level() < metadata::kClaimLevel) co_return;
+  if (node == nullptr || !view->has(metadata::Feature::kBucketClaims)) co_return;
   const metadata::NodeDirectory* const own = metadata::directory_of_node(*view, node->id);
   if (own != nullptr && own->born_ns() == context.options.directory_born_ns &&
       (!metadata::is_witness(*own) ||
@@ -197,7 +197,7 @@ io::Flow<Status> NodeBackup::next_timeline(metadata::ViewPtr view) {
     fork.set_time_ms(context_.loop.wall_ms());
     fork.set_copied(state.timeline() != contested_);
     WALRUS_CO_TRY(co_await fork_timeline(context_, next_timeline_, fork));
-    if (view->level() < metadata::kClaimLevel) {  // the metadata cannot record the fork
+    if (!view->has(metadata::Feature::kBucketClaims)) {  // the metadata cannot record the fork
       note("fork", fail(ErrorCode::kFenced, metadata::fork_notice(fork, next_timeline_)));
     }
   }

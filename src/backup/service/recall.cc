@@ -49,7 +49,7 @@ io::Flow<Status> recall(const Context& context, PartitionId partition, const met
 
 io::Flow<Result<bool>> recall_segments(const Context& context) {
   const metadata::ViewPtr view = context.metadata.view();
-  if (view->level() < metadata::kSharedObjectsLevel) co_return false;
+  if (!view->has(metadata::Feature::kSharedObjects)) co_return false;
   std::vector<const metadata::PartitionInfo*> partitions;
   co_await metadata::scan_partitions(context.loop, view, [&](const metadata::PartitionInfo& partition) {
     if (!partition.topic->effective.remote_storage && !due_segments(partition).empty()) {

@@ -32,7 +32,7 @@ io::Flow<Status> RivalWatch::store_own_watch() {
 
 io::Flow<Status> RivalWatch::look(Timeline timeline) {
   const io::TimePoint now = context_.loop.now();
-  if (context_.metadata.view()->level() < metadata::kClaimLevel || now < next_look_) co_return Status();
+  if (!context_.metadata.view()->has(metadata::Feature::kBucketClaims) || now < next_look_) co_return Status();
   // The view may still be replaying the log.
   WALRUS_CO_TRY(co_await context_.barrier());
   const metadata::ViewPtr view = context_.metadata.view();
@@ -50,7 +50,7 @@ io::Flow<Status> RivalWatch::look(Timeline timeline) {
 }
 
 io::Flow<Status> RivalWatch::await_rivals(Timeline timeline) {
-  if (awaited_ || context_.metadata.view()->level() < metadata::kClaimLevel) co_return Status();
+  if (awaited_ || !context_.metadata.view()->has(metadata::Feature::kBucketClaims)) co_return Status();
   WALRUS_CO_TRY(co_await context_.barrier());
   const metadata::ViewPtr view = context_.metadata.view();
   const metadata::BackupState& state = view->backup().state;

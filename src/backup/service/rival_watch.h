@@ -1,6 +1,6 @@
 // A running cluster looks for rival claims regularly. A cluster that starts gives a running rival the time to do so
-// before it deletes anything (docs/internals/adr/0042). For the node that coordinates; below metadata::kClaimLevel it
-// does nothing.
+// before it deletes anything (docs/internals/adr/0042). For the node that coordinates; without Feature::kBucketClaims
+// it does nothing.
 //
 // Failure: call again. kFenced: see claim.h. Loop thread only.
 #pragma once

@@ -82,14 +82,14 @@ io::Flow<Status> fork_timeline(const Context& context, Timeline timeline, metada
       fork.copied() ? Origin{state.last_begun(), fork.time_ms()} : Origin{0, state.recovery_point_ms()};
   WALRUS_CO_TRY(co_await create_timeline(context.bucket, timeline, state, origin, needed));
   metadata::ChangeBackup change = timeline_change(context, timeline, fork.left());
-  if (view->level() >= metadata::kClaimLevel) *change.mutable_begin_timeline()->mutable_fork() = fork;
+  if (view->has(metadata::Feature::kBucketClaims)) *change.mutable_begin_timeline()->mutable_fork() = fork;
   WALRUS_CO_TRY(co_await context.propose(change));
   co_return Status();
 }
 
 io::Flow<Status> report_others(const Context& context, Ancestries& known) {
   const metadata::ViewPtr view = context.metadata.view();
-  if (view->level() < metadata::kClaimLevel) co_return Status();
+  if (!view->has(metadata::Feature::kBucketClaims)) co_return Status();
   const metadata::BackupState& state = view->backup().state;
   metadata::ChangeBackup change;
   metadata::ChangeBackup::ReportOthers& others = *change.mutable_others();
@@ -103,7 +103,7 @@ io::Flow<Status> report_others(const Context& context, Ancestries& known) {
     const auto marker = co_await context.bucket.get(marker_key(state.fork().left()));
     others.set_left_is_gone(!marker && marker.error().code == ErrorCode::kNotFound);
   }
-  if (view->level() >= metadata::kSharedObjectsLevel) {
+  if (view->has(metadata::Feature::kSharedObjects)) {
     WALRUS_CO_ASSIGN(const auto successors, co_await find_successors(context, state.timeline(), known));
     others.mutable_successors()->Add(successors.begin(), successors.end());
   }

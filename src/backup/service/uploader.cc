@@ -36,7 +36,7 @@ bool is_settled(const metadata::SegmentInfo& segment, Timeline timeline) {
 /// snapshot's sake, even without records. One that a restore has left is replaced.
 bool lacks_producers_upload(const metadata::View& view, const metadata::PartitionInfo& partition) {
   const metadata::SegmentInfo& open = partition.last();
-  if (view.level() < metadata::kProducerSnapshotLevel) return false;
+  if (!view.has(metadata::Feature::kProducerSnapshots)) return false;
   if (!open.upload || open.upload->objects() == 0) {
     if (partition.start() >= open.base) return open.base > Offset(0);
     const metadata::SegmentInfo& before = *partition.segment_at(Offset(open.base.value() - 1));
@@ -227,14 +227,14 @@ io::Flow<std::optional<Status>> Uploader::upload(storage::SegmentKey key) {
   const auto kept = indexes_.find(key);
   SegmentUpload upload(context_, limit_, key.partition, *segment, *end, std::bind_front(&Uploader::read, this, key),
                        kept != indexes_.end() ? kept->second : SharedBytes());
-  if (view->level() >= metadata::kProducerSnapshotLevel) {
+  if (view->has(metadata::Feature::kProducerSnapshots)) {
     // The records matter more than their producers. A restore that finds no snapshot says so.
     auto producers = co_await shard_.producers(key.partition, *end);
     if (!producers && !segment->sealed() && *end == segment->uploaded_end()) co_return fail(ErrorCode::kConflict);
     if (producers) upload.add_producers(*std::move(producers));
   }
   // A checkpoint has the metadata level at which it began, and older programs go by that level.
-  const bool may_share = view->level() >= metadata::kSharedObjectsLevel &&
+  const bool may_share = view->has(metadata::Feature::kSharedObjects) &&
                          view->backup().state.in_flight() > view->budget_since() && !segment->sealed() &&
                          *end != segment->uploaded_end();
   if (may_share) {

@@ -12,7 +12,7 @@ namespace walrus::controller {
 namespace {
 
 constexpr std::size_t kEvictionsAtATime = 500;
-// A node before kProducerSnapshotLevel learns its producers from this much of the log, unless that is evicted.
+// A node before Feature::kProducerSnapshots learns its producers from this much of the log, unless that is evicted.
 constexpr std::uint64_t kOldWindowRecords = 65'536;
 constexpr std::size_t kOldWindowSegments = 64;
 
@@ -33,7 +33,7 @@ std::vector<Evictable> evictable_of(const metadata::View& view, const metadata::
     const metadata::SegmentInfo& segment = segments[i];
     if (segment.evicted || !segment.evictable() || segment.base >= stable) continue;
     const std::uint64_t age_ms = time.ms_since(segments[i + 1].opened().value());
-    const bool in_window = view.level() < metadata::kProducerSnapshotLevel &&
+    const bool in_window = !view.has(metadata::Feature::kProducerSnapshots) &&
                            partition.last().base - segment.end < kOldWindowRecords &&
                            segments.size() - 1 - i <= kOldWindowSegments;
     if (!in_window || age_ms >= kRetryMs) found.push_back({partition.id, &segment, age_ms, later_bytes});

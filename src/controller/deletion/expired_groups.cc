@@ -52,7 +52,7 @@ std::vector<metadata::Command> plan_expired_groups(const metadata::View& view, s
         has_offsets ? retention.offsets : std::min<milliseconds>(retention.offsets, limits::kEmptyGroupLife);
     if (is_older(group->changed, life)) add_consumer_group(name, *group, commands);
   }
-  if (view.level() < metadata::kBudgetLevel || retention.share_groups == milliseconds(0)) return commands;
+  if (!view.has(metadata::Feature::kBudget) || retention.share_groups == milliseconds(0)) return commands;
   const auto consider = [&](const std::string& name, metadata::Version changed) {
     if (!is_older(changed, retention.share_groups)) return;  // for most groups, this avoids reading their work queues
     const auto last_use = metadata::last_use_of_group(view, name);

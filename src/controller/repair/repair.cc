@@ -83,7 +83,7 @@ void Repair::tick() {
 io::Flow<> Repair::rebalance(metadata::ViewPtr view) {
   next_rebalance_ = shard_.loop.now() + std::max<io::Duration>(kRebalanceInterval, 10 * view->scan_interval());
   const auto down = [](const auto& node) { return node.second.state == metadata::NodeState::kDown; };
-  if (view->level() < metadata::kBalanceLevel || std::ranges::any_of(view->nodes(), down)) co_return;
+  if (!view->has(metadata::Feature::kBalance) || std::ranges::any_of(view->nodes(), down)) co_return;
   if (!view->find_node(options_.self)->serves()) co_return;
   HeldBytes held(*view);
   co_await metadata::scan_partitions(shard_.loop, view, [&](const metadata::PartitionInfo& each) { held.add(each); });

@@ -23,7 +23,7 @@ void address(Change& change, const metadata::View& view, const metadata::Partiti
 bool may_return(const metadata::View& view, NodeId holder) {
   const metadata::NodeInfo* node = view.find_node(holder);
   if (node == nullptr || node->state == metadata::NodeState::kRemoved) return false;
-  return !node->draining || view.level() >= metadata::kDiskUseLevel;
+  return !node->draining || view.has(metadata::Feature::kDiskUse);
 }
 
 std::vector<NodeId> candidates_for(const metadata::View& view, const metadata::SegmentInfo& segment,

@@ -48,7 +48,7 @@ FindCoordinatorResponse::Coordinator find_coordinator(const Context& context, co
     if (const Status allowed = caller.check(Operation::kDescribe, metadata::Resource::kTransactionalId, name);
         !allowed) {
       refuse(found, KafkaError::kTransactionalIdAuthorizationFailed, allowed.error().message());
-    } else if (context.metadata.view()->level() < metadata::kTransactionsLevel) {
+    } else if (!context.metadata.view()->has(metadata::Feature::kTransactions)) {
       refuse(found, KafkaError::kCoordinatorNotAvailable, "transactions need the upgrade of all nodes");
     }
   } else if (type != 0) {

@@ -107,7 +107,7 @@ KafkaError transactional_id_error(const Context& context, const Caller& caller, 
   if (transactional_id.empty() || transactional_id.size() > limits::kMaxTransactionalIdBytes) {
     return KafkaError::kInvalidRequest;
   }
-  return context.metadata.view()->level() < metadata::kTransactionsLevel ? KafkaError::kCoordinatorNotAvailable
+  return !context.metadata.view()->has(metadata::Feature::kTransactions) ? KafkaError::kCoordinatorNotAvailable
                                                                          : KafkaError::kNone;
 }
 

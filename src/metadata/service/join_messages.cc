@@ -33,7 +33,7 @@ peer::JoinReply join_reply(const peer::Join& join, const View& view, NodeId self
   const NodeInfo* const known = view.find_node(NodeId(join.node_id()));
   const bool has_its_disk =
       known != nullptr && known->state != NodeState::kRemoved && uuid_bytes(known->disk_id) == join.disk_id();
-  if (join.raft_damaged() && has_its_disk && view.level() >= kRejoinLevel) {
+  if (join.raft_damaged() && has_its_disk && view.has(Feature::kRejoin)) {
     reply.set_new_raft_id(raft_id_of(known->disk_id).value() + view.version());
   }
   return reply;

@@ -13,9 +13,10 @@
 namespace walrus::metadata {
 
 inline bool settings_differ(const MetadataServiceOptions& own, const NodeInfo& listed, std::uint32_t level) {
-  return (level >= 2 && listed.kafka_address != own.kafka_address) ||
-         (level >= kListenerLevel && (listed.listeners != own.listeners || listed.rack != own.rack)) ||
-         (level >= kBudgetLevel && listed.metadata_bytes != own.metadata_bytes);
+  return (level_has(level, Feature::kKafkaPort) && listed.kafka_address != own.kafka_address) ||
+         (level_has(level, Feature::kListenersAndRacks) &&
+          (listed.listeners != own.listeners || listed.rack != own.rack)) ||
+         (level_has(level, Feature::kBudget) && listed.metadata_bytes != own.metadata_bytes);
 }
 
 inline SetListener own_settings(const MetadataServiceOptions& own, std::uint32_t level) {
@@ -23,11 +24,11 @@ inline SetListener own_settings(const MetadataServiceOptions& own, std::uint32_t
   command.set_node_id(own.node_id.value());
   command.set_disk_id(uuid_bytes(own.disk_id));
   command.set_kafka_address(own.kafka_address);
-  if (level >= kListenerLevel) {
+  if (level_has(level, Feature::kListenersAndRacks)) {
     write_listeners(own.listeners, *command.mutable_listeners());
     command.set_rack(own.rack);
   }
-  if (level >= kBudgetLevel) command.set_metadata_bytes(own.metadata_bytes);
+  if (level_has(level, Feature::kBudget)) command.set_metadata_bytes(own.metadata_bytes);
   return command;
 }
 

@@ -39,7 +39,7 @@ std::uint64_t cost_of_configs(const auto& configs) {
 }
 
 std::uint64_t running_partition_cost(const View& view) {
-  return view.level() >= kMemoryLevel ? kRunningPartitionBytes / kMemoryPerMetadataByte : 0;
+  return view.has(Feature::kPartitionMemory) ? kRunningPartitionBytes / kMemoryPerMetadataByte : 0;
 }
 
 }  // namespace
@@ -107,7 +107,7 @@ std::uint64_t budget_of(const View& view) {
 }
 
 Status check_budget(const View& view, std::uint64_t more_bytes) {
-  if (view.level() < kBudgetLevel || more_bytes == 0) return {};
+  if (!view.has(Feature::kBudget) || more_bytes == 0) return {};
   const Usage usage = usage_of(view);
   if (usage.bytes() + more_bytes <= budget_of(view)) return {};
   return fail(ErrorCode::kMetadataFull,
@@ -121,7 +121,7 @@ Status check_growth(const View& view, std::uint64_t more_bytes) {
 
 Status check_producer_growth(const View& view, std::uint64_t more_bytes) {
   const bool fits = usage_of(view).bytes() + more_bytes <= budget_of(view) + budget_of(view) / 8;
-  return view.level() >= kDiskLevel && fits ? check_voter_space(view) : check_growth(view, more_bytes);
+  return view.has(Feature::kDiskStates) && fits ? check_voter_space(view) : check_growth(view, more_bytes);
 }
 
 bool segments_are_scarce(const View& view, const PartitionInfo& partition) {

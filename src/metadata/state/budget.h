@@ -13,9 +13,7 @@
 
 namespace walrus::metadata {
 
-/// From this level on the budget replaces the limits of single tables.
-inline constexpr std::uint32_t kBudgetLevel = 8;
-// The limits of single tables, which apply below kBudgetLevel.
+// The limits of single tables, which apply without Feature::kBudget.
 inline constexpr std::size_t kFormerMaxTransactionalIds = 65'536;
 inline constexpr std::size_t kFormerMaxPositions = 200'000;  ///< as ConsumerGroup::weight() counts them
 inline constexpr std::size_t kFormerMaxConfiguredGroups = 10'000;
@@ -42,7 +40,7 @@ Usage usage_of(const View& view);
 std::uint64_t memory_of(const View& view);
 /// The lowest --metadata-bytes of the nodes that are up.
 std::uint64_t budget_of(const View& view);
-/// kMetadataFull when the state would exceed its budget with `more_bytes`. Nothing is refused below kBudgetLevel.
+/// kMetadataFull when the state would exceed its budget with `more_bytes`. Nothing is refused without Feature::kBudget.
 Status check_budget(const View& view, std::uint64_t more_bytes);
 
 /// As check_budget(), for a new topic, partition, group or transactional id. These are also refused on full disks

@@ -49,7 +49,7 @@ Status init_cluster(Draft& draft, const InitCluster& command) {
 Status check_resources(const Draft& draft, const ChangeRights& command) {
   const auto is_new = [](const Right& acl) { return acl.resource() == std::to_underlying(Resource::kTransactionalId); };
   const bool any_new = std::ranges::any_of(command.add(), is_new) || std::ranges::any_of(command.remove(), is_new);
-  if (!any_new || draft.level() >= kTransactionsLevel) return {};
+  if (!any_new || draft.has(Feature::kTransactions)) return {};
   return fail(ErrorCode::kInvalidArgument, "ACLs for transactional ids need the upgrade of all nodes");
 }
 

@@ -24,6 +24,7 @@
 #include "base/principal.h"
 #include "base/producer.h"
 #include "metadata/state/cursors/cursors.h"
+#include "metadata/state/feature_level.h"
 #include "metadata/state/nodes/degradation.h"
 #include "metadata/state/partition_iterator.h"
 #include "metadata/state/partitions/cleaning.h"
@@ -140,7 +141,8 @@ using GroupConfigs = std::map<std::string, std::string, std::less<>>;
 struct ConfiguredGroup {
   GroupConfigs configs = {};
   std::optional<Principal> dead_topic_set_by = {};  ///< as in QueueSettings
-  Version changed = 0;  ///< Raft index at which the configs changed or their group was deleted; 0 before kBudgetLevel
+  Version changed =
+      0;  ///< Raft index at which the configs changed or their group was deleted; 0 before Feature::kBudget
 };
 
 /// A node's data volume, as last reported. What writers may not use counts as used.
@@ -183,6 +185,7 @@ class View {
   Uuid cluster_id() const { return cluster_id_; }
   /// The active level, by which commands are applied (metadata/state/feature_level.h).
   std::uint32_t level() const { return level_; }
+  bool has(Feature feature) const { return level_has(level_, feature); }
   /// The highest level that is supported by every node that applies commands.
   std::uint32_t common_level() const;
   PartitionPtr find_partition(std::string_view name) const;
@@ -244,9 +247,9 @@ class View {
   bool has_compacted_topics() const { return compacted_topics_ > 0; }
   /// The budget used by the entries that are counted as they change; usage_of() in budget.h adds the rest.
   const Usage& counted_usage() const { return usage_; }
-  /// The Raft index at which the level reached kBudgetLevel. Earlier uses of work queues and configs are not known.
+  /// The Raft index at which the level reached Feature::kBudget. Earlier uses of work queues and configs are not known.
   Version budget_since() const { return budget_since_; }
-  /// The Raft index at which the level reached kProducerSnapshotLevel; 0 below that level.
+  /// The Raft index at which the level reached Feature::kProducerSnapshots; 0 below that level.
   Version producer_snapshots_since() const { return producer_snapshots_since_; }
   /// True when no partition and no producer differs between the two views. Positions of groups do not count.
   bool same_partitions(const View& other) const { return ids_ == other.ids_; }

@@ -40,7 +40,8 @@ struct SegmentContext {
   bool gone = false;
 
   MemoryAmounts memory() const {
-    return {.disk_reads = read_buffers.in_use(), .unwritten = buffers->memory_bytes(), .read_cache = read_cache.bytes()};
+    return {
+        .disk_reads = read_buffers.in_use(), .unwritten = buffers->memory_bytes(), .read_cache = read_cache.bytes()};
   }
   /// Also drops the reads that wait, which hold this context.
   void close() {

@@ -9,7 +9,7 @@ namespace walrus::sim {
 using namespace std::chrono_literals;
 
 bool Testbed::start() {
-  until([this] { return cluster.newest_view()->level() >= metadata::kTransactionsLevel; }, "the level of transactions");
+  until([this] { return cluster.newest_view()->has(metadata::Feature::kTransactions); }, "the level of transactions");
   invariants.watch();
   invariants.also_check([this](const leader::PartitionLeader& leader) { check_leader(leader); });
   create_topic(kInputTopic, false);

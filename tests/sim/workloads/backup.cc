@@ -51,7 +51,7 @@ class BackupWorkload : public Workload {
     for (const auto& [copy, original] : copies_) {
       if (std::string wrong = check_copy(copy, original); !wrong.empty()) return wrong;
     }
-    const bool can_fall_back = cluster_.newest_view()->level() >= metadata::kSharedObjectsLevel;
+    const bool can_fall_back = cluster_.newest_view()->has(metadata::Feature::kSharedObjects);
     return can_fall_back && run_.options.seed % kSeedsPerFallback == 0 ? check_fallback() : "";
   }
   void count(ChaosReport& report) const override { report.restores += restores_; }

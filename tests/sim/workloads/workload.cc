@@ -49,13 +49,13 @@ constexpr auto kKinds = std::to_array<WorkloadKind>({
      bad_files_workload, "records", 2, add_lost_writes, true},
     // This workload has faults of its own, which begin when the run's have ended.
     {"liveness", "while a majority is connected and other faults last, clients that route as Kafka's do are served",
-     liveness_workload, "", metadata::kUnstableLevel, nullptr, true},
+     liveness_workload, "", level_of(metadata::Feature::kUnstableNodes), nullptr, true},
     // So has this one.
     {"overload", "many producers exceed the capacity of the disks, the links or the processors", overload_workload, "",
-     metadata::kUnstableLevel, nullptr, true},
+     level_of(metadata::Feature::kUnstableNodes), nullptr, true},
     // This workload does not use the run's own cluster.
     {"mirror-failovers", "two more clusters change roles, as planned and by force, while their topic and group change",
-     mirror_failovers_workload, "", metadata::kPromotionLevel, nullptr, true},
+     mirror_failovers_workload, "", level_of(metadata::Feature::kPromotions), nullptr, true},
 });
 
 /// With few workloads a run goes deep into each; with all of them the features meet.

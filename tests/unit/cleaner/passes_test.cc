@@ -30,12 +30,12 @@ class Passes : public SegmentsFixture {
       upsert.set_node_id(node);
       upsert.set_disk_id(uuid_bytes(Uuid(node, node)));
       upsert.set_raft_id(100 + node);
-      upsert.set_level(kCompactionLevel);
+      upsert.set_level(level_of(Feature::kCompaction));
       ASSERT_TRUE(apply(command));
       members.push_back({.raft_id = RaftId(100 + node), .node_id = NodeId(node)});
     }
     state_.set_members(members);
-    command.mutable_raise_level()->set_level(kCompactionLevel);
+    command.mutable_raise_level()->set_level(level_of(Feature::kCompaction));
     ASSERT_TRUE(apply(command));
   }
   /// Also checks that the state survives a snapshot.

@@ -123,7 +123,7 @@ TEST_F(ExpiredGroups, AShareGroupStaysWithMembersOrWithoutARetention) {
 
 class ExpiredGroupsAfterAnUpgrade : public ExpiredGroups {
  protected:
-  ExpiredGroupsAfterAnUpgrade() : ExpiredGroups(metadata::kBudgetLevel - 1) {}
+  ExpiredGroupsAfterAnUpgrade() : ExpiredGroups(level_of(metadata::Feature::kBudget) - 1) {}
 };
 
 TEST_F(ExpiredGroupsAfterAnUpgrade, ShareGroupsGetTheirWholeTimeFromThen) {

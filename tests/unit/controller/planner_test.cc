@@ -39,11 +39,11 @@ class PlannerTest : public testing::Test {
       upsert.set_node_id(node);
       upsert.set_disk_id(metadata::uuid_bytes(Uuid(node, node)));
       upsert.set_raft_id(node * 100);
-      upsert.set_level(metadata::kDegradationLevel);
+      upsert.set_level(level_of(metadata::Feature::kDegradation));
       apply(known);
     }
     metadata::Command raise;
-    raise.mutable_raise_level()->set_level(metadata::kDegradationLevel);
+    raise.mutable_raise_level()->set_level(level_of(metadata::Feature::kDegradation));
     apply(raise);
   }
   std::vector<metadata::Command> plan(io::Duration now) {

@@ -10,7 +10,7 @@ namespace {
 
 class BucketDirectories : public SegmentsFixture {
  protected:
-  BucketDirectories() { upgrade_to(kClaimLevel); }
+  BucketDirectories() { upgrade_to(level_of(Feature::kBucketClaims)); }
 
   void report(std::uint64_t node, std::int64_t born_ns) {
     Command command;

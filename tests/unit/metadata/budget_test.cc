@@ -29,7 +29,7 @@ class Budget : public testing::Test {
 
 /// The costs decide what is refused, so all nodes must agree on them: changing them needs a new metadata level.
 TEST_F(Budget, TheCostsOfItsLevelStayAsTheyAre) {
-  testing_fakes::ClusterWithGroups older(kMemoryLevel - 1);
+  testing_fakes::ClusterWithGroups older(level_of(Feature::kPartitionMemory) - 1);
   ASSERT_TRUE(older.create_topic("logs", 2));
   EXPECT_EQ(usage_of(*older.view())[Table::kPartitions].bytes, 1'684U);
 

@@ -127,7 +127,7 @@ TEST_F(ClusterPartitions, OfOneTopicAreSpreadThoughANodeLeadsFewerOfOthers) {
   ASSERT_TRUE(apply(partitions("by-load", 5)));
   EXPECT_EQ(leaders_of("by-load"), (std::map<std::uint64_t, int>{{4, 5}})) << "as earlier versions apply it";
   Command raise;
-  raise.mutable_raise_level()->set_level(kTopicSpreadLevel);
+  raise.mutable_raise_level()->set_level(level_of(Feature::kTopicSpread));
   ASSERT_TRUE(apply(raise));
   ASSERT_TRUE(apply(partitions("logs", 5)));
   EXPECT_EQ(leaders_of("logs"), (std::map<std::uint64_t, int>{{1, 1}, {2, 1}, {3, 1}, {4, 2}}));

@@ -47,7 +47,7 @@ class QueueUsers : public testing::Test {
     EXPECT_EQ(state.broken_invariant(), "");
     return state.view();
   }
-  /// Adds a queue to partition 0, as a version before kQueueUsersLevel does.
+  /// Adds a queue to partition 0, as a version before Feature::kQueueUsers does.
   void add_queue() {
     Command command;
     CommitCursors::Position& position = *command.mutable_commit_cursors()->add_positions();
@@ -90,7 +90,7 @@ TEST_F(QueueUsers, SettingsOfAnEarlierLevelNeedNoAcl) {
   queue.settings.subscriber_wrote = true;
   EXPECT_FALSE(check_dead_letters(*cluster_.view(), "jobs", queue.settings));
   EXPECT_EQ(queue_from(to_message(queue), Offset(0)).value(), queue);
-  EXPECT_FALSE(allowed_at(kQueueUsersLevel - 1, to_message(queue)));
+  EXPECT_FALSE(allowed_at(level_of(Feature::kQueueUsers) - 1, to_message(queue)));
 }
 
 TEST_F(QueueUsers, TheNextMemberBecomesTheSubscriberOfAQueueFromAnEarlierLevel) {

@@ -12,7 +12,6 @@ namespace walrus::metadata {
 namespace {
 
 constexpr std::size_t kMaxNameBytes = 1'024;  // in an ACL; topics, groups and users have shorter ones
-constexpr std::uint32_t kGrantsToAnonymousLevel = 7;
 
 std::optional<security::ScramHash> known_hash(std::uint32_t number) {
   for (const security::ScramHash hash : security::kScramHashes) {
@@ -110,7 +109,8 @@ Result<AccessPtr> change_acls(const AccessPtr& before, const ChangeRights& comma
   }
   for (const Right& added : command.add()) {
     WALRUS_ASSIGN(Acl acl, read_acl(added));
-    if (level >= kGrantsToAnonymousLevel && is_implicit(after, acl)) after->granted_to_anonymous.insert(acl);
+    if (level_has(level, Feature::kGrantsToAnonymous) && is_implicit(after, acl))
+      after->granted_to_anonymous.insert(acl);
     after->acls.insert(std::move(acl));
   }
   WALRUS_TRY(check_bounds(*after));

@@ -15,7 +15,6 @@
 
 namespace walrus::metadata {
 
-inline constexpr std::uint32_t kQuotasLevel = 10;
 inline constexpr std::size_t kMaxQuotaEntities = 10'000;
 inline constexpr std::size_t kMaxQuotaNameBytes = 1'024;
 

@@ -13,11 +13,6 @@ namespace walrus::metadata {
 
 class ClusterState;
 
-inline constexpr std::uint32_t kBackupLevel = 5;
-/// From this level on small uploads share objects, evicted segments can be recalled, and a partial checkpoint can take
-/// a partition's state from an earlier checkpoint.
-inline constexpr std::uint32_t kSharedObjectsLevel = 8;
-
 struct Backup {
   BackupState state;
 

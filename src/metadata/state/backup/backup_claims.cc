@@ -43,7 +43,7 @@ const NodeDirectory* directory_of_node(const View& view, NodeId node) {
 bool runs_on_copies(const View& view) { return has_copy(view) && !witness_is_up(view); }
 
 bool may_run_on_copies(const View& view, NodeId node, std::int64_t born_ns) {
-  if (view.level() < kClaimLevel) return false;
+  if (!view.has(Feature::kBucketClaims)) return false;
   const NodeDirectory* const own = directory_of_node(view, node);
   if (own == nullptr || own->born_ns() != born_ns) return true;
   // A new node cannot rely on a witness: the witness may not have reported yet that it is a copy.

@@ -10,7 +10,6 @@
 
 namespace walrus::metadata {
 
-inline constexpr std::uint32_t kClaimLevel = 7;
 /// The most entries in BackupState.copies.
 inline constexpr int kMaxUnconfirmedCopies = 256;
 

@@ -138,7 +138,7 @@ Status evict_segments(Draft& draft, Version index, const ChangeBackup::Evict& co
       return fail(ErrorCode::kConflict, "a segment is not in the bucket");
     }
     const auto& upload = partition->segments[*position].upload;
-    if (draft.level() >= kClaimLevel && upload && upload->recorded() > draft.backup().state.confirmed()) continue;
+    if (draft.has(Feature::kBucketClaims) && upload && upload->recorded() > draft.backup().state.confirmed()) continue;
     partition->segments.evict(*position);
   }
   partition->last_eviction = index;
@@ -197,7 +197,7 @@ Status end_checkpoint(Draft& draft, const ChangeBackup::EndCheckpoint& command) 
   drop_checkpoint(backup);
   if (command.recovery_point_ms() == 0) return {};
   backup.state.set_recovery_point_ms(command.recovery_point_ms());
-  if (draft.level() >= kClaimLevel) backup.state.set_last_complete(command.checkpoint());
+  if (draft.has(Feature::kBucketClaims)) backup.state.set_last_complete(command.checkpoint());
   return {};
 }
 
@@ -286,7 +286,7 @@ Status change_backup(Draft& draft, Version index, const ChangeBackup& command) {
     case ChangeBackup::kBeginTimeline:
       return begin_timeline(draft, command.begin_timeline());
     case ChangeBackup::kUpload:
-      return record_upload(draft, index, command.upload(), draft.level() < kClaimLevel);
+      return record_upload(draft, index, command.upload(), !draft.has(Feature::kBucketClaims));
     case ChangeBackup::kSharedUploads:
       // If an upload is refused, its uploader notices that at its next scan.
       for (const Upload& upload : command.shared_uploads().uploads()) (void)record_upload(draft, index, upload, false);

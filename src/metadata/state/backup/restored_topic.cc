@@ -130,7 +130,7 @@ Status adopt_offsets(Draft& draft, Version index, NewIds& ids, const Snapshot::C
   group.changed = index;
   find_topics(draft, group);
   put_consumer_group(draft, from.name(), std::make_shared<const ConsumerGroup>(std::move(group)));
-  if (draft.level() >= kBudgetLevel || draft.consumer_weight <= kFormerMaxPositions) return {};
+  if (draft.has(Feature::kBudget) || draft.consumer_weight <= kFormerMaxPositions) return {};
   return fail(ErrorCode::kRefused, "the cluster would have too many committed offsets");
 }
 

@@ -45,7 +45,7 @@ Result<std::vector<ConsumerPositions::Change>> positions_from(const CommitOffset
 
 /// The bytes that the members of `group` may occupy. `size` is their encoded size.
 std::size_t space_for_members(const Draft& draft, const ConsumerGroup& group, std::size_t size) {
-  const bool has_reserve = draft.level() >= kStoredReserveLevel && size <= kSmallStoredGroupBytes;
+  const bool has_reserve = draft.has(Feature::kStoredReserve) && size <= kSmallStoredGroupBytes;
   const std::size_t limit = kMaxStoredMembersBytes + (has_reserve ? kStoredReserveBytes : 0);
   return limit - std::min(limit, draft.stored_members_bytes - group.stored_bytes());
 }
@@ -107,7 +107,7 @@ void add_subscriptions(const Draft& draft, Version index, const CommitOffsets::C
   std::size_t weight = draft.consumer_weight;
   for (const std::uint64_t id : change.subscribed_topics()) {
     if (topics.contains(PartitionId(id))) continue;
-    if (draft.level() < kBudgetLevel && weight >= kFormerMaxPositions) break;
+    if (!draft.has(Feature::kBudget) && weight >= kFormerMaxPositions) break;
     if (!check_budget(draft, (weight + 1 - draft.consumer_weight) * cost_of_group_in_topic(change.group()))) break;
     if (!draft.find_topic(PartitionId(id))) continue;
     topics.emplace(PartitionId(id), index);
@@ -117,10 +117,11 @@ void add_subscriptions(const Draft& draft, Version index, const CommitOffsets::C
   group.subscribed = std::make_shared<const SubscribedTopics>(std::move(topics));
 }
 
-/// Below kBudgetLevel: kOverloaded when the cluster would keep too many offsets once `after` has replaced `before`.
+/// Without Feature::kBudget: kOverloaded when the cluster would keep too many offsets once `after` has replaced
+/// `before`.
 Status check_former_limit(const Draft& draft, const ConsumerGroup* before, const ConsumerGroup& after) {
   const std::size_t old_weight = before == nullptr ? 0 : before->weight();
-  if (draft.level() >= kBudgetLevel || after.weight() <= old_weight) return {};
+  if (draft.has(Feature::kBudget) || after.weight() <= old_weight) return {};
   if (draft.consumer_weight - old_weight + after.weight() <= kFormerMaxPositions) return {};
   return fail(ErrorCode::kOverloaded,
               fmt::format("the cluster keeps {} positions of consumer groups", kFormerMaxPositions));
@@ -131,7 +132,7 @@ Status check_former_limit(const Draft& draft, const ConsumerGroup* before, const
 Status admit_pending(const Draft& draft, const ConsumerGroup& before, const ConsumerGroup& after) {
   constexpr std::uint64_t kPendingShares = 8;
   const std::size_t weight = draft.pending_weight - before.pending_weight() + after.pending_weight();
-  if (draft.level() < kBudgetLevel || weight <= draft.pending_weight) return check_former_limit(draft, &before, after);
+  if (!draft.has(Feature::kBudget) || weight <= draft.pending_weight) return check_former_limit(draft, &before, after);
   if (weight * kPositionCost <= budget_of(draft) / kPendingShares) return {};
   return fail(ErrorCode::kMetadataFull, "offsets in open transactions may take an eighth of it");
 }
@@ -166,7 +167,7 @@ Status change_consumer_group(Draft& draft, Version index, const CommitOffsets::C
   } else {
     set_positions(positions, *after);
   }
-  const bool unsubscribes = draft.level() >= kSubscriptionsLevel && end_subscriptions(change, type, *after);
+  const bool unsubscribes = draft.has(Feature::kSubscriptions) && end_subscriptions(change, type, *after);
   add_subscriptions(draft, index, change, *after);
   for (const std::uint64_t topic : change.forgotten_topics()) forget_subscription(PartitionId(topic), *after);
   if (unsubscribes || !change.forgotten_topics().empty() ||

@@ -25,13 +25,9 @@ namespace walrus::metadata {
 inline constexpr std::size_t kMaxConsumerGroupBytes = 1'024;     ///< of a group's name
 inline constexpr std::size_t kMaxPositionMetadataBytes = 4'096;  ///< as in Kafka
 
-/// From this metadata level on, the members of groups are stored.
-inline constexpr std::uint32_t kStoredMembersLevel = 4;
 // Members beyond these limits are not stored: they join again when their coordinator crashes.
 inline constexpr std::size_t kMaxStoredGroupBytes = std::size_t{4} << 20;
 inline constexpr std::size_t kMaxStoredMembersBytes = std::size_t{32} << 20;  ///< of all groups
-/// From this level on small groups have a reserve beyond kMaxStoredMembersBytes, which large groups cannot use.
-inline constexpr std::uint32_t kStoredReserveLevel = 7;
 inline constexpr std::size_t kStoredReserveBytes = std::size_t{8} << 20;
 inline constexpr std::size_t kSmallStoredGroupBytes = std::size_t{64} << 10;
 
@@ -109,8 +105,6 @@ constexpr const char* name_of(GroupType type) {
   return type == GroupType::kShare ? "share" : type == GroupType::kConsumer ? "consumer" : "classic";
 }
 
-/// From this level on all types of groups record their subscriptions.
-inline constexpr std::uint32_t kSubscriptionsLevel = 8;
 /// Maps the id of a topic to the Raft index since which the group has subscribed to it.
 using SubscribedTopics = std::map<PartitionId, Version>;
 

@@ -64,7 +64,7 @@ Status set_group_configs(Draft& draft, const SetGroupConfigs& command) {
   if (!after.dead_topic_set_by && text_in(after.configs, kDeadTopicConfig) == text_in(before, kDeadTopicConfig)) {
     after.dead_topic_set_by = configured_group(draft, command.group()).dead_topic_set_by;
   }
-  if (draft.level() >= kBudgetLevel) {
+  if (draft.has(Feature::kBudget)) {
     after.changed = draft.version();
     if (before.empty() && !after.configs.empty()) {
       WALRUS_TRY(check_growth(draft, cost_of(command.group(), after).bytes));
@@ -78,7 +78,7 @@ Status set_group_configs(Draft& draft, const SetGroupConfigs& command) {
 
 void renew_group_configs(Draft& draft, const std::string& group) {
   ConfiguredGroup renewed = configured_group(draft, group);
-  if (draft.level() < kBudgetLevel || renewed.configs.empty()) return;
+  if (!draft.has(Feature::kBudget) || renewed.configs.empty()) return;
   renewed.changed = draft.version();
   put_group_configs(draft, group, std::move(renewed));
 }

@@ -8,12 +8,8 @@
 
 namespace walrus::metadata {
 
-/// From this level on the group with the empty name can have offsets. Java consumers before 2.2 use that group when
-/// they have no `group.id`.
-inline constexpr std::uint32_t kUnnamedGroupLevel = 10;
-
 inline bool valid_consumer_group(std::string_view name, std::uint32_t level) {
-  return name.empty() ? level >= kUnnamedGroupLevel : name.size() <= kMaxConsumerGroupBytes;
+  return name.empty() ? level_has(level, Feature::kUnnamedGroup) : name.size() <= kMaxConsumerGroupBytes;
 }
 
 }  // namespace walrus::metadata

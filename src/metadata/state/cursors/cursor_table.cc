@@ -105,7 +105,7 @@ Status commit_cursor(Draft& draft, const CommitCursors::Position& position) {
   // A mirror may have moved the cursor after its leader had read it.
   if (position.generation() == before.generation && offset < before.offset && !before.mirrored) return {};
   // The partition's leader checks the budget, because it could not tell a refusal here from the loss of its leadership.
-  const bool budgeted = draft.level() >= kBudgetLevel && position.queue().settings().of_share_group();
+  const bool budgeted = draft.has(Feature::kBudget) && position.queue().settings().of_share_group();
   if (!known && !budgeted && count_limited_groups(draft, *groups) > limits::kMaxGroups) {
     return fail(ErrorCode::kInvalidArgument, fmt::format("a topic has at most {} groups", limits::kMaxGroups));
   }
@@ -144,7 +144,7 @@ Status commit_cursors(Draft& draft, const CommitCursors& command) {
 }
 
 std::size_t count_limited_groups(const View& view, const Groups& groups) {
-  return groups.size() - (view.level() >= kBudgetLevel ? groups.of_share_groups : 0);
+  return groups.size() - (view.has(Feature::kBudget) ? groups.of_share_groups : 0);
 }
 
 void advance_shared_cursor(Draft& draft, const PartitionInfo& partition, Offset offset) {

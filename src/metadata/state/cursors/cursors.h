@@ -20,9 +20,6 @@ namespace walrus::metadata {
 
 inline constexpr std::string_view kSharedGroup = "_shared";
 
-/// The first metadata level that keeps who has set a dead-letter topic, and the topics of share groups.
-inline constexpr std::uint32_t kQueueUsersLevel = 7;
-
 /// How a work queue leases single records (docs/internals/adr/0007).
 struct QueueSettings {
   std::uint32_t lease_ms = limits::kLeaseTime / std::chrono::milliseconds(1);  ///< until a record is redelivered
@@ -32,7 +29,7 @@ struct QueueSettings {
   std::string dead_topic = {};                   ///< empty: none
   bool of_share_group = false;                   ///< a share group of Kafka clients has used the queue
   // The users whose ACLs decide about dead letters (dead_letter_rules.h). Unset in settings from before
-  // kQueueUsersLevel.
+  // Feature::kQueueUsers.
   std::optional<Principal> dead_topic_set_by = {};
   std::optional<Principal> subscriber = {};  ///< the user who brought the queue into its share group
   bool subscriber_wrote = false;             ///< the subscriber could write to the queue's topic at that time
@@ -59,13 +56,10 @@ struct QueueFailure {
   bool rejected = false;       ///< the record is a dead letter, whatever its attempts
   /// The failed attempt was not the last one under the `max_attempts` of that time, and another record may have caused
   /// the failure: an attempt with a single record does not set this. Even if the limit was lowered since, the record
-  /// gets one more attempt, alone. Not stored before kQueueUsersLevel.
+  /// gets one more attempt, alone. Not stored before Feature::kQueueUsers.
   bool before_last = false;
   friend bool operator==(const QueueFailure&, const QueueFailure&) = default;
 };
-
-/// The first metadata level with groups whose coordinator assigns, group configs, and leases that are handed over.
-inline constexpr std::uint32_t kAssignedGroupsLevel = 5;
 
 /// The member of a share group that has a lease. Zero for a worker of another protocol.
 struct LeaseHolder {
@@ -101,14 +95,12 @@ struct GroupInfo {
   std::uint64_t revision = 0;              ///< grows with each state that the group's owner has proposed
   std::shared_ptr<const QueueInfo> queue;  ///< null: a plain group
   bool reads = false;                      ///< clients READ or COMMIT with it, so a LEASE does not make it a work queue
-  std::uint64_t changed = 0;               ///< Raft index; only of a share group's queue, from kBudgetLevel on
+  std::uint64_t changed = 0;               ///< Raft index; only of a share group's queue, from Feature::kBudget on
   bool mirrored = false;                   ///< a mirror has copied it, and no client has used it here since
 
   /// A work queue that a share group has never used does not belong to that group, even if it has the group's name.
   bool of_share_group() const { return queue && queue->settings.of_share_group; }
 };
-/// The first metadata level that keeps GroupInfo::reads.
-inline constexpr std::uint32_t kReadingGroupsLevel = 3;
 
 /// The group already has the state of records from `end` on.
 inline bool knows_past(const GroupInfo& group, Offset end) {

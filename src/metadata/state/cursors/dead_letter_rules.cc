@@ -85,7 +85,7 @@ bool should_replace_subscriber(const View& view, const PartitionInfo& partition,
                                const Principal& member) {
   const GroupInfo* const found = view.access() ? find_queue(view, partition, group) : nullptr;
   if (found == nullptr) return false;
-  if (!found->queue->settings.subscriber) return view.level() >= kQueueUsersLevel && !member.user.empty();
+  if (!found->queue->settings.subscriber) return view.has(Feature::kQueueUsers) && !member.user.empty();
   if (found->queue->failures.empty()) return false;
   const std::string& topic = partition.topic->name;
   const QueueSettings settings = effective_settings(view, topic, group, found->queue->settings);

@@ -21,8 +21,8 @@ Status check_takes_dead_letters(const View& view, std::string_view dead_topic);
 /// the remedy. Settings that do not say who has set the dead-letter topic pass.
 Status check_dead_letters(const View& view, std::string_view topic, const QueueSettings& settings);
 
-/// True if the share group's queue has no subscriber, because it is older than the ACLs or than kQueueUsersLevel. Also
-/// true if the subscriber's ACLs block the queue's dead letters, and those of `member` would not.
+/// True if the share group's queue has no subscriber, because it is older than the ACLs or than Feature::kQueueUsers.
+/// Also true if the subscriber's ACLs block the queue's dead letters, and those of `member` would not.
 bool should_replace_subscriber(const View& view, const PartitionInfo& partition, std::string_view group,
                                const Principal& member);
 

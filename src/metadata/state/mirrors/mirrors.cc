@@ -67,7 +67,7 @@ Offset retention_limit(const View& view, const PartitionInfo& partition) {
 Version compaction_limit(const View& view, const PartitionInfo& partition) {
   const MirrorPtr mirror = find_mirror(view, partition.topic->mirror);
   if (mirror && mirror->reversals.contains(partition.topic->id)) return 0;
-  return mirror && view.level() >= kPromotionLevel ? mirror->configs_read_after : view.version();
+  return mirror && view.has(Feature::kPromotions) ? mirror->configs_read_after : view.version();
 }
 
 Error wrong_writer(const TopicInfo& topic) {

@@ -19,10 +19,6 @@
 
 namespace walrus::metadata {
 
-inline constexpr std::uint32_t kMirrorLevel = 9;
-/// From this level on promotions are recorded, and a mirror records how recently it has seen the source's topics.
-inline constexpr std::uint32_t kPromotionLevel = 10;
-
 /// The problem that a halted partition reports.
 inline constexpr std::string_view kHaltedProblem =
     "its promotion has not finished: promote it again, or resume the mirror";

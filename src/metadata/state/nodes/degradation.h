@@ -20,17 +20,11 @@ enum class Degradation : std::uint8_t {
   kUnstable = 7,     ///< it, or its links, have failed repeatedly
   kLinkSlow = 8,     ///< its link is full at a rate that those of other nodes far exceed
 };
-/// From this metadata level on kUnstable and kLinkSlow exist, and a failover avoids the leader that has failed.
-inline constexpr std::uint32_t kUnstableLevel = 12;
-/// From this metadata level on kDiskFailing exists, and the metadata does not grow on full disks (full_disks.h).
-inline constexpr std::uint32_t kDiskLevel = 10;
-/// The first metadata level that records degradation.
-inline constexpr std::uint32_t kDegradationLevel = 3;
 
 /// The last value that the nodes of a cluster at this level know.
 constexpr Degradation last_degradation(std::uint32_t level) {
-  if (level >= kUnstableLevel) return Degradation::kLinkSlow;
-  return level >= kDiskLevel ? Degradation::kDiskFailing : Degradation::kCutOff;
+  if (level_has(level, Feature::kUnstableNodes)) return Degradation::kLinkSlow;
+  return level_has(level, Feature::kDiskStates) ? Degradation::kDiskFailing : Degradation::kCutOff;
 }
 
 /// All that passes through the node is slow, and not only what it stores.

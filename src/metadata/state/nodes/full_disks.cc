@@ -57,7 +57,7 @@ bool next_segment_has_space(const View& view, const PartitionInfo& partition, st
 }
 
 Status check_voter_space(const View& view) {
-  if (view.level() < kDiskLevel) return {};
+  if (!view.has(Feature::kDiskStates)) return {};
   std::vector<NodeId> full;
   std::size_t voters = 0;
   for (const auto& [id, node] : view.nodes()) {

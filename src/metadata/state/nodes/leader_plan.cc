@@ -49,10 +49,10 @@ class LeaderPlanner {
     for (const auto& [id, node] : view.nodes()) {
       if (can_lead(node)) totals_[id] = 0;
     }
-    const bool by_topic = view.level() >= kDiskUseLevel &&
-                          std::ranges::all_of(std::views::values(view.nodes()), [](const NodeInfo& node) {
-                            return node.serves() || node.draining || node.state == NodeState::kRemoved;
-                          });
+    const bool by_topic =
+        view.has(Feature::kDiskUse) && std::ranges::all_of(std::views::values(view.nodes()), [](const NodeInfo& node) {
+          return node.serves() || node.draining || node.state == NodeState::kRemoved;
+        });
     for (const auto& [name, partition] : view.partitions()) {
       const auto total = totals_.find(partition->last().leader);
       if (total == totals_.end()) continue;

@@ -9,9 +9,6 @@
 
 namespace walrus::metadata {
 
-/// From this metadata level on, nodes have named listeners and racks.
-inline constexpr std::uint32_t kListenerLevel = 4;
-
 using ListenerList = google::protobuf::RepeatedPtrField<NamedListener>;
 
 inline NamedListeners read_listeners(const ListenerList& list) {

@@ -44,7 +44,7 @@ void write_node(const NodeInfo& from, Snapshot::Node& to) {
 
 /// A later Raft id of a disk is its first id plus a version of the metadata. So a disk never returns to an earlier id.
 bool is_later_raft_id(const Draft& draft, const NodeInfo& node, RaftId id) {
-  return draft.level() >= kRejoinLevel && id.value() - node.raft_id.value() <= draft.version();
+  return draft.has(Feature::kRejoin) && id.value() - node.raft_id.value() <= draft.version();
 }
 
 Status check_identity(const Draft& draft, const UpsertNode& command) {
@@ -112,7 +112,7 @@ Status check_dispensable(const Draft& draft, NodeId node) {
 /// An empty directory may be a volume that is not mounted. So only an operator can give up the last replica of a
 /// segment.
 Status check_replaceable(const Draft& draft, const NodeInfo& node) {
-  if (draft.level() < kDiskUseLevel || node.state == NodeState::kRemoved) return {};
+  if (!draft.has(Feature::kDiskUse) || node.state == NodeState::kRemoved) return {};
   const auto depends_on_it = [&](const SegmentInfo& segment) { return is_lost_without(draft, segment, node.id); };
   for (const auto& [name, partition] : draft.partitions()) {
     if (std::ranges::none_of(partition->segments.local(), depends_on_it)) continue;
@@ -144,7 +144,7 @@ Status upsert_node(Draft& draft, Version index, const UpsertNode& command) {
   NodeInfo node;
   if (known != nullptr && known->disk_id == disk) {
     node = *known;
-    if (draft.level() >= kDiskUseLevel && node.peer_address != command.peer_address()) {
+    if (draft.has(Feature::kDiskUse) && node.peer_address != command.peer_address()) {
       node.kafka_address.clear();  // until SetListener: if the node is a copy, these are its original's
       node.listeners.clear();
     }
@@ -256,9 +256,11 @@ Status raise_level(Draft& draft, const RaiseLevel& command) {
   if (command.level() > draft.known_level) {
     return fail(ErrorCode::kUnsupported, newer_program_needed(command.level(), draft.known_level));
   }
-  if (draft.level() < kTruncationsLevel && command.level() >= kTruncationsLevel) begin_recording_truncations(draft);
-  if (draft.level() < kBudgetLevel && command.level() >= kBudgetLevel) draft.set_budget_since(draft.version());
-  if (draft.level() < kProducerSnapshotLevel && command.level() >= kProducerSnapshotLevel) {
+  if (!draft.has(Feature::kTruncations) && level_has(command.level(), Feature::kTruncations))
+    begin_recording_truncations(draft);
+  if (!draft.has(Feature::kBudget) && level_has(command.level(), Feature::kBudget))
+    draft.set_budget_since(draft.version());
+  if (!draft.has(Feature::kProducerSnapshots) && level_has(command.level(), Feature::kProducerSnapshots)) {
     draft.set_producer_snapshots_since(draft.version());
   }
   draft.set_level(command.level());

@@ -5,9 +5,6 @@
 
 namespace walrus::metadata {
 
-/// From this level on a node may keep its disk and take a later Raft id (docs/internals/adr/0058).
-inline constexpr std::uint32_t kRejoinLevel = 10;
-
 Status upsert_node(Draft& draft, Version index, const UpsertNode& command);
 Status set_node_state(Draft& draft, const SetNodeState& command);
 Status set_draining(Draft& draft, const SetDraining& command);

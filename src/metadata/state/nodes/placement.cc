@@ -118,7 +118,7 @@ std::size_t fewest_replicas(const Nodes& nodes, std::size_t wanted) {
 
 std::vector<NodeId> next_candidates(const View& view, const PartitionInfo& partition, std::span<const NodeId> avoid) {
   const NodeId leader = partition.last().leader;
-  if (partition.topic->rotates_leader && view.level() < kBalanceLevel) {
+  if (partition.topic->rotates_leader && !view.has(Feature::kBalance)) {
     return placement_order(view.nodes(), leader, avoid);
   }
   const auto choose = partition.topic->rotates_leader ? next_rotating_leader : leader_to_keep;
@@ -131,7 +131,7 @@ std::vector<NodeId> next_candidates(const View& view, const PartitionInfo& parti
 
 void order_followers(const View& view, std::vector<NodeId>& order, std::size_t wanted, std::span<const NodeId> current,
                      std::span<const NodeId> avoid) {
-  if (view.level() < kDiskUseLevel || order.size() <= wanted) return;
+  if (!view.has(Feature::kDiskUse) || order.size() <= wanted) return;
   std::vector<std::tuple<bool, double, bool, std::size_t, NodeId>> ranked;
   for (std::size_t i = 1; i < order.size(); ++i) {
     const bool is_new = std::ranges::count(current, order[i]) == 0;
@@ -147,7 +147,7 @@ void order_followers(const View& view, std::vector<NodeId>& order, std::size_t w
 }
 
 void add_draining_nodes(const View& view, std::vector<NodeId>& order) {
-  if (view.level() < kDiskUseLevel) return;
+  if (!view.has(Feature::kDiskUse)) return;
   for (const auto& [id, node] : view.nodes()) {
     if (node.draining && node.serves() && std::ranges::count(order, id) == 0) order.push_back(id);
   }
@@ -218,7 +218,7 @@ bool better_placement_exists(const View& view, const PartitionInfo& partition, s
   if (open.replicas.size() > partition.topic->replicas_wanted) return true;
   const NodeInfo& best = *view.find_node(order.front());
   const bool followers_can_leave =
-      view.level() < kDiskUseLevel || !std::ranges::all_of(order, [&](NodeId node) { return open.has_replica(node); });
+      !view.has(Feature::kDiskUse) || !std::ranges::all_of(order, [&](NodeId node) { return open.has_replica(node); });
   std::size_t healthy = 0;
   for (const NodeId replica : open.replicas) {
     const NodeInfo* node = view.find_node(replica);

@@ -12,11 +12,6 @@
 
 namespace walrus::metadata {
 
-/// From this metadata level on, leaders and replicas move to nodes that have less than their share.
-inline constexpr std::uint32_t kBalanceLevel = 3;
-/// From this level on an open segment can get another leader.
-inline constexpr std::uint32_t kTransferLevel = 5;
-
 /// The nodes that may get a new segment, best first: those that are up, in the order of their ids, from the one after
 /// `previous` round to `previous` itself. The nodes in `avoid` come last: they are used only when the others are too
 /// few. Draining and degraded nodes are left out while there is any other; draining ones are preferred to degraded

@@ -14,8 +14,6 @@
 
 namespace walrus::metadata {
 
-inline constexpr std::uint32_t kClusterDefaultsLevel = 10;
-
 /// Applies `defaults`, which may be null, to the topic's options, and computes its effective configs.
 void inherit_defaults(TopicInfo& topic, const TopicConfigsPtr& defaults);
 /// As inherit_defaults(), for a topic that is restored or promoted. Its options stay, so that no record is deleted.

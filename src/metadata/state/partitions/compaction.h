@@ -7,9 +7,6 @@
 
 namespace walrus::metadata {
 
-/// From this metadata level on, compacted topics are cleaned.
-inline constexpr std::uint32_t kCompactionLevel = 5;
-
 /// The maximum age of a view from which a node serves a compacted topic, counted from when the view was last current.
 /// An older view may list records whose tombstones are gone. Tombstones are kept this much longer than
 /// `delete.retention.ms`.

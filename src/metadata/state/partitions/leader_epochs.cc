@@ -32,7 +32,7 @@ Result<Offset> epoch_end(const View& view, const PartitionInfo& partition, Segme
   if (last.state == SegmentState::kSealing) return fail(ErrorCode::kUnavailable, "the end of the log is being found");
   if (epoch.value() < partition.epoch_shift) return partition.restored_end;
   const SegmentId number(epoch.value() - partition.epoch_shift);
-  if (view.level() < kTruncationsLevel && number < last.id) return end_of_segment(partition, number);
+  if (!view.has(Feature::kTruncations) && number < last.id) return end_of_segment(partition, number);
   const auto next = std::ranges::upper_bound(partition.truncations, number, {}, &Truncation::next);
   if (next == partition.truncations.end()) return kNoEpochEnd;
   return number < next->first ? end_of_segment(partition, number) : std::max(next->end, partition.start());
@@ -74,7 +74,7 @@ void end_all_epochs(Snapshot::Topic& partition, Offset end, std::int64_t now_ms)
 }
 
 void remember_epochs(Draft& draft, const TopicInfo& deleted) {
-  if (draft.level() < kTruncationsLevel) return;
+  if (!draft.has(Feature::kTruncations)) return;
   std::uint64_t highest = 0;
   for (std::uint32_t number = 0; number < deleted.partitions; ++number) {
     const PartitionPtr partition = draft.find_partition(deleted, number);

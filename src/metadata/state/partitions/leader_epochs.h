@@ -17,8 +17,6 @@ namespace walrus::metadata {
 
 class Draft;
 
-/// From this level on, partitions remember their truncations.
-inline constexpr std::uint32_t kTruncationsLevel = 7;
 /// The end of an epoch that no truncation has followed. No position is past it.
 inline constexpr Offset kNoEpochEnd{INT64_MAX};
 
@@ -27,7 +25,7 @@ Result<Offset> epoch_end(const View& view, const PartitionInfo& partition, Segme
 
 /// Records that the log may have been longer than the base of its open segment.
 void record_truncation(PartitionInfo& partition);
-/// Called when the cluster reaches kTruncationsLevel. Nothing is known about earlier seals, so each counts as a
+/// Called when the cluster reaches Feature::kTruncations. Nothing is known about earlier seals, so each counts as a
 /// truncation.
 void begin_recording_truncations(Draft& draft);
 

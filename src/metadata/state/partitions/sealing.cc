@@ -32,7 +32,7 @@ bool only_damage_can_hide_end(const View& view, const SegmentInfo& segment) {
 std::optional<NodeId> choose_spare(const View& view, const SegmentInfo& segment) {
   const auto works = [&](NodeId node) { return can_work_on(view, segment, node); };
   const auto up = static_cast<std::size_t>(std::ranges::count_if(segment.replicas, works));
-  if (view.level() < kSpareLevel || segment.lose_data || 2 * up != segment.replicas.size()) return std::nullopt;
+  if (!view.has(Feature::kSpareHolders) || segment.lose_data || 2 * up != segment.replicas.size()) return std::nullopt;
   for (const NodeId node : placement_order(view.nodes(), segment.leader)) {
     if (!segment.has_replica(node) && works(node)) return node;
   }

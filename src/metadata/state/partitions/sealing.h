@@ -9,12 +9,6 @@
 
 namespace walrus::metadata {
 
-/// From this level on, CompleteSealAndOpen can say that its end is unconfirmed.
-inline constexpr std::uint32_t kUnconfirmedSealLevel = 10;
-
-/// From this metadata level on, a node that was no replica of a segment may be a holder at its seal.
-inline constexpr std::uint32_t kSpareLevel = 6;
-
 /// The node is up, with the disk that it had when the segment opened: it may lead the segment, or find its end.
 bool can_work_on(const View& view, const SegmentInfo& segment, NodeId node);
 

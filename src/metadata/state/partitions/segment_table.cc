@@ -83,7 +83,7 @@ Result<std::shared_ptr<PartitionInfo>> seal_last(const Draft& draft, Version ind
                 fmt::format("end {} is before the segment's base {}", seal.end, last.base));
   }
   if (seal.holders.empty()) return fail(ErrorCode::kInvalidArgument, "the seal names no holder");
-  const bool may_have_spare = last.state == SegmentState::kSealing && draft.level() >= kSpareLevel;
+  const bool may_have_spare = last.state == SegmentState::kSealing && draft.has(Feature::kSpareHolders);
   for (const NodeId holder : seal.holders) {
     if (!last.has_replica(holder) && !may_have_spare) {
       return fail(ErrorCode::kInvalidArgument, fmt::format("node {} is named as a holder, but is no replica", holder));
@@ -224,7 +224,7 @@ Status complete_seal_and_open(Draft& draft, Version index, const CompleteSealAnd
                                            .bytes = command.bytes(),
                                            .latest_ms = command.latest_ms()}));
   if (may_lose) rewind_groups_to(draft, *partition, end);
-  if ((may_lose || command.unconfirmed()) && draft.level() >= kTruncationsLevel) record_truncation(*partition);
+  if ((may_lose || command.unconfirmed()) && draft.has(Feature::kTruncations)) record_truncation(*partition);
   if (last.lose_data) cut_aborts(draft, partition->id, end);
   draft.put_partition(std::move(partition));
   return {};
@@ -270,7 +270,7 @@ Status fence_topic(Draft& draft, const FenceTopic& command) {
 
 Result<SegmentInfo> first_segment(const Draft& draft, Version index, std::uint32_t wanted, SegmentsLed& led_in_topic) {
   SegmentsLed load = draft.segments_led();
-  if (draft.level() >= kTopicSpreadLevel) {
+  if (draft.has(Feature::kTopicSpread)) {
     for (const auto& [node, count] : led_in_topic) load[node] += count << 32;  // outweighs all other topics
   }
   std::vector<NodeId> order = placement_order(draft.nodes(), least_loaded(draft.nodes(), load));

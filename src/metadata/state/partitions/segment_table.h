@@ -13,8 +13,6 @@ Status begin_seal(Draft& draft, Version index, const BeginSeal& command);
 Status complete_seal_and_open(Draft& draft, Version index, const CompleteSealAndOpen& command);
 Status trim_topic(Draft& draft, const TrimTopic& command);
 Status fence_topic(Draft& draft, const FenceTopic& command);
-/// From this level on, the leaders of each topic are spread over the nodes, and not only those of all topics together.
-inline constexpr std::uint32_t kTopicSpreadLevel = 10;
 /// The first segment of a new partition. Its leader is the least loaded of the nodes that lead the fewest partitions
 /// of its topic. `led_in_topic` counts those, and gets the new one.
 Result<SegmentInfo> first_segment(const Draft& draft, Version index, std::uint32_t wanted, SegmentsLed& led_in_topic);

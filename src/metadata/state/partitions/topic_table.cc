@@ -165,8 +165,7 @@ Status restore_partition(Draft& draft, const Snapshot::Topic& from) {
 }  // namespace
 
 std::size_t max_cluster_partitions(const View& view) {
-  constexpr std::uint32_t kRaisedAtLevel = 6;
-  return view.level() >= kRaisedAtLevel ? limits::kMaxClusterPartitions : 20'000;
+  return view.has(Feature::kMorePartitions) ? limits::kMaxClusterPartitions : 20'000;
 }
 
 Status create_topic(Draft& draft, Version index, const CreateTopic& command) {

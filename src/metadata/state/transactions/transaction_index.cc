@@ -28,7 +28,7 @@ auto listed_position(std::vector<ListedTransaction>& listed, const TransactionHe
 }
 
 void note_settled(Draft& draft, PartitionId partition) {
-  if (draft.level() >= kBudgetLevel) partition_transactions_for_writing(draft, partition).settled = draft.version();
+  if (draft.has(Feature::kBudget)) partition_transactions_for_writing(draft, partition).settled = draft.version();
 }
 
 void write_transaction(const Draft& draft, const Transaction& from, Snapshot::Transaction& to) {

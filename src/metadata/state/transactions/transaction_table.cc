@@ -16,9 +16,6 @@
 namespace walrus::metadata {
 namespace {
 
-/// From this level on the first Add after an Init may come on any connection.
-constexpr std::uint32_t kFirstAddLevel = 10;
-
 bool is_producer(const ProducerEpoch& known, const TransactionalProducer& named) {
   return known.id.value() == named.id() && known.epoch == named.epoch();
 }
@@ -77,11 +74,11 @@ class TransactionChange {
     return {};
   }
 
-  /// At the limit that applies below kBudgetLevel, forgets the longest idle id in the new id's stripe.
+  /// At the limit that applies without Feature::kBudget, forgets the longest idle id in the new id's stripe.
   Status make_space_for_id() {
     const std::string& name = named_.transactional_id();
     if (name.empty() || name.size() > limits::kMaxTransactionalIdBytes) return fail(ErrorCode::kInvalidArgument);
-    if (draft_.level() >= kBudgetLevel) return check_growth(draft_, cost_of_transactional_id(name).bytes);
+    if (draft_.has(Feature::kBudget)) return check_growth(draft_, cost_of_transactional_id(name).bytes);
     const auto& ids = draft_.transactions().ids;
     if (ids.size < kFormerMaxTransactionalIds) return {};
     const auto rank = [](const auto& id) { return std::pair(!id->unfinished.empty(), id->changed); };
@@ -98,7 +95,7 @@ class TransactionChange {
 
   Status add(const ChangeTransactions::Add& add) {
     WALRUS_TRY(check_producer(known_.get(), named_));
-    if (draft_.level() < kFirstAddLevel || has_begun_since_init()) WALRUS_TRY(check_origin());
+    if (!draft_.has(Feature::kFirstAddAnywhere) || has_begun_since_init()) WALRUS_TRY(check_origin());
     WALRUS_TRY(check_limits(add));
     TransactionalId& id = accept();
     if (id.open() == nullptr) begin(id, add.time_ms());

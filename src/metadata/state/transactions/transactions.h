@@ -25,8 +25,6 @@ namespace walrus::metadata {
 class AbortEntryMessage;
 class TransactionalProducer;
 
-inline constexpr std::uint32_t kTransactionsLevel = 5;
-
 enum class Outcome : std::uint8_t { kNone = 0, kCommit = 1, kAbort = 2 };
 
 struct ProducerEpoch {
@@ -114,7 +112,7 @@ struct PartitionTransactions {
   std::shared_ptr<const AbortEntries> aborts = std::make_shared<const AbortEntries>();  ///< of finished transactions
   Version aborts_version = 0;  ///< when the last abort was added
   /// The Raft index at which a transaction with this partition was last committed, or finished in it. Recorded from
-  /// kBudgetLevel on.
+  /// Feature::kBudget on.
   Version settled = 0;
 
   std::span<const ListedTransaction> of(ProducerId producer) const;
@@ -124,8 +122,8 @@ struct PartitionTransactions {
 using PartitionTransactionsPtr = std::shared_ptr<const PartitionTransactions>;
 
 /// A SharedMap split into stripes, so that a copy is cheap at any size. The stripes are fixed for all
-/// versions: they decide the order in a snapshot, and, below kBudgetLevel, which transactional id is forgotten at the
-/// limit.
+/// versions: they decide the order in a snapshot, and, without Feature::kBudget, which transactional id is forgotten at
+/// the limit.
 template <class Key, class Item>
 struct StripedMap {
   static constexpr std::size_t kStripes = 127;
