@@ -8,7 +8,7 @@ import re
 import signal
 import time
 
-from containers import ENTRYPOINT, GATEWAY, SCRATCH, Container, name_address
+from containers import ENTRYPOINT, GATEWAY, SCRATCH, Container, name_address, resource_bytes
 from control_plane import api
 
 RESTART_DELAY, PROBE_FAILURES, REFRESH_PERIOD = 5, 3, 10
@@ -70,6 +70,8 @@ class Pod:
             match each.get("valueFrom"):
                 case {"fieldRef": {"fieldPath": path}}:
                     variables[each["name"]] = fields.get(path, "")
+                case {"resourceFieldRef": {"resource": path}}:
+                    variables[each["name"]] = resource_bytes(self.wanted, path)
                 case {"secretKeyRef": {"name": name, "key": key}}:
                     variables[each["name"]] = self.secret(name)[key]
                 case _:

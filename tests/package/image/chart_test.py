@@ -11,7 +11,7 @@ import unittest
 import api_server
 import servers
 import yaml
-from containers import ENTRYPOINT, GATEWAY, SCRATCH, Container, fetched, name_address, prepare_network, run
+from containers import ENTRYPOINT, GATEWAY, SCRATCH, Container, fetched, name_address, prepare_network, resource_bytes, run
 from nodes import until
 
 SOURCE = pathlib.Path(__file__).parents[3]
@@ -65,6 +65,8 @@ class ChartTest(unittest.TestCase):
             match each:
                 case {"valueFrom": {"fieldRef": {"fieldPath": key}}} | {"valueFrom": {"secretKeyRef": {"key": key}}}:
                     variables[each["name"]] = (fields | SECRETS)[key]
+                case {"valueFrom": {"resourceFieldRef": {"resource": path}}}:
+                    variables[each["name"]] = resource_bytes(wanted, path)
                 case _:
                     variables[each["name"]] = re.sub(r"\$\((\w+)\)", lambda found: variables[found[1]], each["value"])
         volumes = {each["name"]: each["secret"]["secretName"] for each in pod["volumes"] if "secret" in each}
@@ -121,6 +123,11 @@ class ChartTest(unittest.TestCase):
         self.assertNotRegex(self.helm("template", PLATFORM), r"fsGroup:|runAsUser")
         context = self.pod_of(PLATFORM)["containers"][0]["securityContext"]
         self.assertEqual((context["readOnlyRootFilesystem"], context["capabilities"]), (False, {"drop": ["ALL"]}))
+
+    def test_a_node_is_told_its_memory(self):
+        for resources, wanted in [({}, "requests.memory"), ({"limits": {"memory": "2Gi"}}, "limits.memory")]:
+            variables = {each["name"]: each for each in self.pod_of({"resources": resources})["containers"][0]["env"]}
+            self.assertEqual(variables["WALRUS_MEMORY_BYTES"]["valueFrom"]["resourceFieldRef"]["resource"], wanted)
 
     def test_the_values_of_the_manual_are_taken(self):
         pages = "".join(page.read_text() for page in SOURCE.glob("docs/operating/kubernetes*.md"))

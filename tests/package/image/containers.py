@@ -5,6 +5,7 @@ import functools
 import itertools
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import threading
@@ -38,6 +39,13 @@ def prepare_network():
     assert os.getpid() == 1, "this changes mounts and the network: run it through image_test"
     run("sh", "-ec", f"""mount -t tmpfs none {SCRATCH}; echo '127.0.0.1 localhost' >{SCRATCH}/hosts; mount --bind {SCRATCH}/hosts /etc/hosts
         ip link set lo up; ip link add bridge0 up type bridge; ip address add {GATEWAY}/24 dev bridge0""")
+
+
+def resource_bytes(container, path):
+    """The value of a resourceFieldRef such as requests.memory, for a container of a pod's spec."""
+    kind, resource = path.split(".")
+    number, unit = re.fullmatch(r"(\d+)([MG])i", container["resources"][kind][resource]).groups()
+    return str(int(number) << {"M": 20, "G": 30}[unit])
 
 
 def name_address(address, name):
