@@ -6,6 +6,7 @@
 #include <list>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "net/client/socket_buffers.h"
 #include "net/socket.h"
@@ -88,6 +89,28 @@ TEST(SessionMemory, PartialFramesOfManyClientsWaitInTheirSockets) {
   EXPECT_EQ(light.reply(), "OK");
   for (RawClient& client : clients) client.send(request.substr(49'000));
   for (RawClient& client : clients) EXPECT_EQ(client.reply(), "OK");
+}
+
+TEST(SessionMemory, ABatchThatManyClientsHaveNotReadCountsOnce) {
+  constexpr std::size_t kClients = 3;
+  const std::array body{SharedBytes(std::string(16 * limits::kMiB, 'r'))};  // more than a socket holds
+  SessionServer server;
+  server.run([](auto& s) { s.sink().hold = true; });
+  std::list<RawClient> clients;
+  for (std::size_t i = 0; i < kClients; ++i) clients.emplace_back(server.port(), 4096).send(frame("GET t"));
+  ASSERT_TRUE(server.wait_until([](auto& s) { return s.sink().held.size() == kClients; }));
+  server.run([&](auto& s) {
+    for (const auto& request : std::exchange(s.sink().held, {})) {
+      request.sink->on_reply(request.slot, {.kind = text::Reply::Kind::kOkPayload, .payload = {}, .body = body});
+      request.sink->flush();
+    }
+  });
+  ASSERT_TRUE(test::other_threads_become_idle());
+  const std::size_t bytes = body[0].size();
+  EXPECT_GE(server.run([](auto& s) { return s.group().response_budget().unsent(); }), kClients * bytes);
+  const std::size_t counted = server.run([](auto& s) { return s.group().memory().responses; });
+  EXPECT_GE(counted, bytes);
+  EXPECT_LT(counted, 2 * bytes);
 }
 
 }  // namespace
