@@ -84,7 +84,7 @@ class ForkTest(DirectoryCase):
             self.again(node, "--restore-from", self.bucket, "--drill", "--at", point)
             self.assertEqual(Client([node]).values("t"), list(range(count)))
 
-    def test_a_damaged_checkpoint_does_not_prevent_the_restore_of_the_one_before(self):
+    def test_a_damaged_checkpoint_is_refused_and_the_one_before_is_named(self):
         node = self.start("--bucket", self.bucket)
         self.cli(node, "topic", "create", "t")
         put(node, "t", [0])
@@ -95,9 +95,10 @@ class ForkTest(DirectoryCase):
         self.lose(node)
         for path in set(self.bucket.glob("*/checkpoints/*")) - earlier:
             path.write_bytes(b"damaged")
-        self.again(node, "--restore-from", self.bucket, "--drill", "--at", point)
+        refusal = self.refusal("--restore-from", self.bucket, "--drill", "--at", point)
+        self.assertIn(f"{point} may be the recovery point of a checkpoint that cannot be read", refusal)
+        self.again(node, "--restore-from", self.bucket, "--drill", "--at", refusal.split("give --at ")[1][:len(point)])
         self.assertEqual(Client([node]).values("t"), [0])
-        self.assertIn(f"the checkpoint after {point} cannot be read", self.log(node))
 
     def test_a_read_error_of_a_checkpoint_does_not_select_the_one_before(self):
         node = self.start("--bucket", self.bucket)

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <string>
 #include <vector>
 
@@ -43,13 +44,17 @@ bool has_complete(const std::vector<CheckpointName>& names) {
 
 /// Versions of Walrus without claims let two clusters write to one timeline. That shows in `passed_ms`, which never
 /// falls within one history.
-Result<CheckpointName> newest_of(const std::vector<CheckpointName>& names, std::int64_t at_ms) {
-  if (std::ranges::is_sorted(names, {}, &CheckpointName::passed_ms)) return names.back();
-  if (const auto named = std::ranges::find(names, at_ms, &CheckpointName::time_ms); named != names.end()) return *named;
-  return fail(ErrorCode::kInvalidArgument,
-              fmt::format("two clusters have written to timeline {}: give --at the exact time of one checkpoint, as "
-                          "walrus-cli bucket list shows it",
-                          timeline_name(names.back().timeline)));
+Result<CheckpointName> newest_of(const Catalog& catalog, const std::vector<CheckpointName>& names) {
+  const Timeline timeline = names.back().timeline;
+  const bool is_one_history = std::ranges::is_sorted(names, {}, &CheckpointName::passed_ms);
+  // Otherwise a checkpoint before the chosen one has a later time than the one that was asked for.
+  const bool are_the_oldest = catalog.at(timeline).checkpoints[names.size() - 1].version == names.back().version;
+  if (is_one_history && are_the_oldest) return names.back();
+  return fail(
+      ErrorCode::kInvalidArgument,
+      fmt::format("{} timeline {}: give --at the exact time of one checkpoint, as walrus-cli bucket list shows it",
+                  is_one_history ? "a clock has gone back between the checkpoints of" : "two clusters have written to",
+                  timeline_name(timeline)));
 }
 
 std::string candidates_text(const Catalog& catalog, const Candidates& candidates) {
@@ -96,7 +101,24 @@ bool includes(const Catalog& catalog, Timeline timeline, const CheckpointName& c
   return false;
 }
 
+std::vector<CheckpointName> checkpoints_named(const Catalog& catalog, const Choice& choice) {
+  std::vector<CheckpointName> named;
+  for (const auto& [timeline, listing] : catalog) {
+    if (choice.timeline != 0 && timeline != choice.timeline) continue;
+    const auto newest_first = std::views::reverse(listing.checkpoints);
+    const auto found = std::ranges::find(newest_first, choice.at_ms, &CheckpointName::time_ms);
+    if (found != newest_first.end()) named.push_back(*found);
+  }
+  return named;
+}
+
 Result<CheckpointName> choose_checkpoint(const Catalog& catalog, const Choice& choice) {
+  const std::vector<CheckpointName> named = checkpoints_named(catalog, choice);
+  if (named.size() == 1) return named.front();
+  if (!named.empty()) {
+    return fail(ErrorCode::kInvalidArgument,
+                "several timelines have a checkpoint of that time: choose with --timeline");
+  }
   Candidates all;
   std::int64_t oldest_ms = INT64_MAX;
   for (const auto& [timeline, listing] : catalog) {
@@ -129,7 +151,7 @@ Result<CheckpointName> choose_checkpoint(const Catalog& catalog, const Choice& c
       if (listing.began_ms <= choice.at_ms && !includes(catalog, timeline, newest)) left.try_emplace(timeline);
     }
   }
-  if (left.size() == 1) return newest_of(left.begin()->second, choice.at_ms);
+  if (left.size() == 1) return newest_of(catalog, left.begin()->second);
   return fail(ErrorCode::kInvalidArgument, "no timeline has all that the others have: choose with --timeline" +
                                                candidates_text(catalog, left.empty() ? all : left));
 }

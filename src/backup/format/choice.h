@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "backup/format/catalog.h"
 
@@ -19,8 +20,11 @@ struct Choice {
   std::int64_t at_ms = INT64_MAX;
   Timeline timeline = 0;  ///< 0: the one that continues all others
 };
-/// The newest checkpoint written at or before `at_ms`. kInvalidArgument, with the candidates, if histories are
-/// unrelated or had diverged by then, or if the newest timeline has only partial checkpoints or began from one.
+/// The checkpoints that have finished exactly at `at_ms`, at most one of each timeline.
+std::vector<CheckpointName> checkpoints_named(const Catalog& catalog, const Choice& choice);
+/// The checkpoint that is named, or else the newest one written before `at_ms`. kInvalidArgument, with the candidates,
+/// if histories are unrelated or had diverged by then, if the newest timeline has only partial checkpoints or began
+/// from one, or if a wrong clock has made the time ambiguous.
 Result<CheckpointName> choose_checkpoint(const Catalog& catalog, const Choice& choice);
 
 }  // namespace walrus::backup

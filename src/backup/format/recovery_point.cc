@@ -1,35 +1,33 @@
 #include "backup/format/recovery_point.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
-#include <vector>
 
 #include "backup/format/upload_index.h"
-#include "base/log.h"
 
 namespace walrus::backup {
 
 io::Flow<Result<Choice>> resolve_recovery_point(object_store::Bucket& bucket, const Catalog& catalog, Choice choice) {
-  std::vector<CheckpointName> next_to_finish;
+  if (!checkpoints_named(catalog, choice).empty()) co_return choice;
+  Status all_read;
   for (const auto& [timeline, listing] : catalog) {
     if (choice.timeline != 0 && timeline != choice.timeline) continue;
     const auto next = std::ranges::find_if(listing.checkpoints,
-                                           [&](const CheckpointName& name) { return name.time_ms >= choice.at_ms; });
+                                           [&](const CheckpointName& name) { return name.time_ms > choice.at_ms; });
     if (next == listing.checkpoints.end()) continue;
-    if (next->time_ms == choice.at_ms) co_return choice;
-    next_to_finish.push_back(*next);
-  }
-  for (const CheckpointName& name : next_to_finish) {
-    const auto checkpoint = co_await read_checkpoint(bucket, name);
-    if (checkpoint) {
-      if (checkpoint->began_ms() == choice.at_ms) co_return Choice{.at_ms = name.time_ms, .timeline = choice.timeline};
-    } else if (!is_damage(checkpoint.error())) {
-      co_return fail(checkpoint.error());
-    } else {
-      // A damaged checkpoint must not prevent the restore of the one before it.
-      log::warn("the checkpoint after {} cannot be read, and is not considered: {}", time_text(choice.at_ms),
-                checkpoint.error().detail);
+    const auto checkpoint = co_await read_checkpoint(bucket, *next);
+    if (checkpoint && checkpoint->began_ms() == choice.at_ms) co_return Choice{next->time_ms, timeline};
+    if (checkpoint) continue;
+    if (!is_damage(checkpoint.error())) co_return fail(checkpoint.error());
+    if (const auto earlier = choose_checkpoint(catalog, choice)) {
+      all_read = fail(checkpoint.error().code,
+                      fmt::format("{} may be the recovery point of a checkpoint that cannot be read ({}). To restore "
+                                  "the one before it, give --at {}",
+                                  time_text(choice.at_ms), checkpoint.error().detail, time_text(earlier->time_ms)));
     }
   }
+  WALRUS_CO_TRY(all_read);
   co_return choice;
 }
 

@@ -7,7 +7,7 @@
 namespace walrus::backup {
 
 /// If `choice.at_ms` is exactly the recovery point of a checkpoint, replaces it by the time at which that checkpoint
-/// finished. Reads at most one checkpoint of each timeline.
+/// finished. Reads at most one checkpoint of each timeline, and fails if a damaged one may be meant.
 io::Flow<Result<Choice>> resolve_recovery_point(object_store::Bucket& bucket, const Catalog& catalog, Choice choice);
 
 }  // namespace walrus::backup

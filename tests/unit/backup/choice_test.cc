@@ -66,5 +66,15 @@ TEST(CheckpointChoice, AsksForOneCheckpointWhenTwoClustersHaveWrittenToATimeline
   EXPECT_EQ(choose_checkpoint(catalog, {.at_ms = 300}).value().version, 20U);
 }
 
+TEST(CheckpointChoice, TakesTheOneThatIsNamedAlthoughAClockWasBehindForALaterOne) {
+  const Catalog catalog{{1, {{}, {{1, 10, 100, 1}, {1, 20, 200, 2}, {1, 30, 50, 3}, {1, 40, 400, 4}}}}};
+  for (const CheckpointName& name : catalog.at(1).checkpoints) {
+    EXPECT_EQ(choose_checkpoint(catalog, {.at_ms = name.time_ms}).value().version, name.version);
+  }
+  EXPECT_THAT(choose_checkpoint(catalog, {.at_ms = 150}).error().detail, HasSubstr("a clock has gone back"));
+  EXPECT_EQ(choose_checkpoint(catalog, {.at_ms = 450}).value().version, 40U);
+  EXPECT_EQ(choose_checkpoint(catalog, {}).value().version, 40U);
+}
+
 }  // namespace
 }  // namespace walrus::backup
