@@ -194,7 +194,7 @@ inline constexpr std::size_t kMaxProducers = 65'536;
 /// Max named producers that a partition remembers; it forgets the one silent for longest.
 inline constexpr std::size_t kMaxPartitionProducers = 1'024;
 inline constexpr std::size_t kMaxKafkaProducers = 100'000;  ///< max Kafka producers of a partition
-/// Each partition may have this many Kafka producers, even when the shard has its limit.
+/// Each partition may have this many Kafka producers, until the shard has twice its limit; then one.
 inline constexpr std::size_t kMinKafkaProducers = 32;
 inline constexpr auto kKafkaProducerLife = 24h;  ///< default of --producer-id-expiration-ms, as in Kafka
 /// Replaces kKafkaProducerLife near a bound on producers; above clients' default retry time.

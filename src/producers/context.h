@@ -2,9 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 
 #include "base/limits.h"
 #include "base/memory_pools.h"
+#include "io/running_clock.h"
 #include "io/transport.h"
 #include "metadata/metadata_client.h"
 #include "sealed/sealed_reader.h"
@@ -22,6 +24,8 @@ struct Context {
   NodeId self;
   io::Duration life = limits::kKafkaProducerLife;  ///< --producer-id-expiration-ms
   MemoryAmounts memory = kLargestMemory;           ///< the limits
+  /// For the times in producer tables. ShardProducers starts it.
+  std::shared_ptr<io::RunningClock> clock = std::make_shared<io::RunningClock>(loop);
 };
 
 // How far a snapshot may lag behind the log, in bytes of batches.

@@ -17,7 +17,7 @@ constexpr std::size_t kReplayReadBytes = limits::kMiB;
 io::TimePoint time_of(const storage::BatchHeader& batch, const Context& context) {
   const std::int64_t max_ms = context.life / std::chrono::seconds(1);
   const std::int64_t now_ms = context.loop.wall_ms();
-  return context.loop.turn_time() -
+  return context.clock->now() -
          std::chrono::milliseconds(now_ms - std::clamp(batch.max_timestamp_ms, now_ms - max_ms, now_ms));
 }
 

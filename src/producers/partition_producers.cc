@@ -109,10 +109,11 @@ void PartitionProducers::release() {
 }
 
 Status PartitionProducers::evict_if_full() {
-  const bool shard_full =
-      shard_.led_kafka_producers() >= context_.memory.kafka_producers && kafka_producers_ >= limits::kMinKafkaProducers;
+  const std::size_t limit_of_shard = context_.memory.kafka_producers;
+  const std::size_t assured = shard_.led_kafka_producers() < 2 * limit_of_shard ? limits::kMinKafkaProducers : 1;
+  const bool shard_full = shard_.led_kafka_producers() >= limit_of_shard && kafka_producers_ >= assured;
   if (!shard_full && kafka_producers_ < limits::kMaxKafkaProducers) return {};
-  if (snapshot_->table.forget_one_silent_since(context_.loop.turn_time() - limits::kKafkaProducerRetryTime)) {
+  if (snapshot_->table.forget_one_silent_since(context_.clock->now() - limits::kKafkaProducerRetryTime)) {
     update_count();
     return {};
   }
@@ -131,7 +132,7 @@ Status PartitionProducers::evict_if_full() {
 void PartitionProducers::forget_silent() {
   if (!owns_table()) return;
   const io::Duration life = shard_.life_at(shard_.led_kafka_producers(), context_.memory.kafka_producers);
-  snapshot_->table.forget_silent_since(context_.loop.turn_time() - life);
+  snapshot_->table.forget_silent_since(context_.clock->now() - life);
   update_count();
 }
 

@@ -29,7 +29,7 @@ bool ReplicaProducers::note(const LogPosition& at, const storage::BatchHeader& h
   if (header.producer_id < 0) {
     snapshot_->end.offset = header.end_offset();
   } else {
-    snapshot_->note(header, batch, context_.metadata, context_.loop.turn_time());
+    snapshot_->note(header, batch, context_.metadata, context_.clock->now());
   }
   unsaved_bytes_ += header.size;
   if (unsaved_bytes_ >= save_at_bytes_ && !save_failed_) save_soon();
@@ -135,7 +135,7 @@ io::Flow<Result<std::string>> ReplicaProducers::encode_reaching(Offset min_end) 
     found = snapshot_reaching(min_end);
   }
   if (!found) co_return fail(found.error());
-  co_return (*found)->encode(partition_, context_.loop.now());
+  co_return (*found)->encode(partition_, context_.clock->now());
 }
 
 /// After a restart producers are as young as they were saved, so those that have expired since come back. If they are
@@ -179,7 +179,7 @@ io::Flow<> ReplicaProducers::save_job(std::shared_ptr<ReplicaProducers> self) {
 
 io::Flow<Status> ReplicaProducers::save() {
   const std::uint64_t covered = unsaved_bytes_;
-  std::string bytes = snapshot_->encode(partition_, context_.loop.now());
+  std::string bytes = snapshot_->encode(partition_, context_.clock->now());
   const std::uint64_t size = bytes.size();
   WALRUS_CO_TRY(co_await files_.write(context_, partition_, snapshot_->end, std::move(bytes)));
   unsaved_bytes_ -= std::min(unsaved_bytes_, covered);

@@ -35,6 +35,7 @@ const std::shared_ptr<ReplicaProducers>& ShardProducers::replica(PartitionId par
   if (stopped_) {
     known->stop();
   } else if (!maintenance_.in_flight()) {
+    context_.clock->start();
     maintenance_.start(keep_maintaining());
   }
   return known;
@@ -87,7 +88,7 @@ io::Flow<Result<io::Message>> ShardProducers::make_reply(peer::Producers request
     snapshot->table.bound_registrations(view->version());
   }
   peer::ProducersReply message;
-  snapshot->write(message, partition->id, context_.loop.now());
+  snapshot->write(message, partition->id, context_.clock->now());
   // After a crash, a lone replica gives the offsets of batches that were not durable to others in the same segment.
   if (partition->last().replicas.size() == 1) WALRUS_CO_TRY(co_await await_durable(context_, partition->id, end));
   co_return io::make_message(peer::PRODUCERS_REPLY, message);
@@ -120,7 +121,7 @@ io::Flow<> ShardProducers::maintain() {
     if (!each->maintain() && each.use_count() == 1) return replicas_.erase(ids[i]);
     if (each->has_leader() || !each->snapshot()) return 1;
     ProducerTable& table = each->snapshot()->table;
-    const std::size_t forgotten = table.forget_silent_since(context_.loop.turn_time() - life);
+    const std::size_t forgotten = table.forget_silent_since(context_.clock->now() - life);
     followed += table.kafka_producers();
     if (table.transactions().closed_ranges() >= kManyClosedRanges) {
       with_closed_ranges.emplace_back(ids[i], each->snapshot()->end);

@@ -43,8 +43,7 @@ std::optional<ProducerSnapshot> SnapshotFiles::read(const Context& context, cons
     };
     const auto bytes = context.store.read_producers(partition.id, slot);
     if (!bytes && bytes.error().code == ErrorCode::kNotFound) continue;
-    auto snapshot =
-        bytes ? ProducerSnapshot::decode(*bytes, partition.id, context.loop.turn_time()) : fail(bytes.error());
+    auto snapshot = bytes ? ProducerSnapshot::decode(*bytes, partition.id, context.clock->now()) : fail(bytes.error());
     is_bad_[slot] = true;
     if (!snapshot) {
       warn(snapshot.error());

@@ -44,7 +44,7 @@ io::Flow<Result<ProducerSnapshot>> ask_peer(const Context& context, const metada
                    co_await io::await_reply(context.transport, node, io::make_message(peer::PRODUCERS, request),
                                             limits::kQuorumTimeout));
   WALRUS_CO_ASSIGN(const auto message, io::parse_header<peer::ProducersReply>(reply, peer::PRODUCERS_REPLY));
-  WALRUS_CO_ASSIGN(ProducerSnapshot snapshot, ProducerSnapshot::read(message, context.loop.turn_time()));
+  WALRUS_CO_ASSIGN(ProducerSnapshot snapshot, ProducerSnapshot::read(message, context.clock->now()));
   if (!message.has_end()) snapshot.end = LogPosition::start_of(partition.last());
   if (snapshot.end.offset < min_end || !snapshot.follow(partition)) co_return fail(ErrorCode::kNotFound);
   co_return snapshot;
@@ -129,7 +129,7 @@ io::Flow<Result<ProducerSnapshot>> download_snapshot(const Context& context, Reb
   const auto upload = start.uploaded->upload;
   WALRUS_CO_ASSIGN(const SharedBytes bytes, co_await context.reader.cold_source()->read_producers(upload));
   WALRUS_CO_ASSIGN(ProducerSnapshot snapshot,
-                   ProducerSnapshot::decode(bytes.view(), PartitionId(upload->partition()), context.loop.turn_time()));
+                   ProducerSnapshot::decode(bytes.view(), PartitionId(upload->partition()), context.clock->now()));
   snapshot.table.truncate(Offset(upload->end()));
   snapshot.end = start.position;
   co_return snapshot;

@@ -4,8 +4,10 @@
 #include <atomic>
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <string>
 
+#include "io/running_clock.h"
 #include "metadata/await_barrier.h"
 #include "metadata/await_proposal.h"
 #include "metadata/metadata_client.h"
@@ -43,6 +45,8 @@ struct Context {
   Options options;
   /// Afterwards this node would notice the loss of anything that it has made durable so far. Only for checkpoints.
   std::function<io::Flow<>()> flush_witnesses = {};
+  /// For the age of checkpoints and of deleted partitions. NodeBackup starts it.
+  std::shared_ptr<io::RunningClock> clock = std::make_shared<io::RunningClock>(loop);
 
   /// Gives the command's Raft index.
   io::Flow<Result<metadata::Version>> propose(metadata::ChangeBackup change) const {

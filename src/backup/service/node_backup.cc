@@ -208,8 +208,9 @@ io::Flow<Status> NodeBackup::next_timeline(metadata::ViewPtr view) {
 io::Flow<> NodeBackup::keep_checkpointing() {
   const io::Duration interval = context_.options.interval;
   metadata::Version last = 0;
-  io::TimePoint counted_until = context_.loop.now();  // the cluster's passed_ms includes no time after this
-  std::pair<Timeline, metadata::Version> attempted;   // the timeline and the request of the last attempt
+  context_.clock->start();
+  io::TimePoint counted_until = context_.clock->now();  // the cluster's passed_ms includes no time after this
+  std::pair<Timeline, metadata::Version> attempted;     // the timeline and the request of the last attempt
   Ancestries others;
   io::Duration retry_pause = kRetryPause;
   for (io::TimePoint due;;) {
@@ -217,12 +218,13 @@ io::Flow<> NodeBackup::keep_checkpointing() {
     const metadata::ViewPtr view = context_.metadata.view();
     const metadata::BackupState& state = view->backup().state;
     const io::TimePoint now = context_.loop.now();
-    if (std::exchange(last, state.last_begun()) != state.last_begun()) counted_until = now;
+    const io::TimePoint running = context_.clock->now();
+    if (std::exchange(last, state.last_begun()) != state.last_begun()) counted_until = running;
     if (!coordinates(*view)) errors_.erase(kCheckpointWork);
     const std::pair wanted(state.timeline(), state.last_requested());
     if (!may_write(*view) || (now < due && wanted == attempted)) continue;
     if (std::exchange(attempted, wanted) != wanted) retry_pause = kRetryPause;
-    Status outcome = co_await take_checkpoint(context_, last, now - std::exchange(counted_until, now));
+    Status outcome = co_await take_checkpoint(context_, last, running - std::exchange(counted_until, running));
     if (outcome) last = context_.metadata.view()->backup().state.last_begun();
     if (outcome) outcome = co_await report_others(context_, others);
     note(kCheckpointWork, state.timeline(), outcome);

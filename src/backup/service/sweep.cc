@@ -176,7 +176,7 @@ class Sweep {
         needs_->pinned.contains(name.partition)) {
       return false;
     }
-    const io::TimePoint since = deleted_.try_emplace(name.partition, context_.loop.now()).first->second;
+    const io::TimePoint since = deleted_.try_emplace(name.partition, context_.clock->now()).first->second;
     still_deleted_[name.partition] = since;
     return began_ - since >= context_.options.keep;
   }
@@ -201,7 +201,7 @@ class Sweep {
   const Context& context_;
   DeletedSince& deleted_;
   DeletedSince still_deleted_;
-  const io::TimePoint began_ = context_.loop.now();
+  const io::TimePoint began_ = context_.clock->now();
   metadata::ViewPtr view_;
   const Timeline timeline_;
   metadata::StoredCheckpoint oldest_;

@@ -16,6 +16,7 @@
 
 #include "base/result.h"
 #include "io/loop.h"
+#include "io/running_clock.h"
 #include "metadata/state/partitions/segments.h"
 
 namespace walrus::controller {
@@ -25,7 +26,7 @@ class PassedTime {
   /// Marks are thinned out when there are more than this; a century needs fewer than half as many.
   static constexpr std::size_t kMaxMarks = 1024;
   /// The longest time that is counted between two calls of observe(): the process may have been suspended.
-  static constexpr auto kLongestStep = std::chrono::seconds(10);
+  static constexpr auto kLongestStep = io::RunningClock::kLongestStep;
 
   /// Call it several times a second. `wall_ms` is used for the very first call, before any restart.
   void observe(metadata::Version version, io::TimePoint now, std::int64_t wall_ms);
