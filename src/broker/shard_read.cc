@@ -158,13 +158,15 @@ void ShardRead::read(std::uint32_t index, const metadata::PartitionPtr& partitio
     return;
   }
   const std::size_t bytes = std::min(fetch.max_bytes, bytes_left());
+  const std::size_t expected =
+      std::max(bytes, bounds_.counted_in != nullptr ? bounds_.counted_in->oversized_bytes() : 0);
   ++in_flight_.reads;
-  in_flight_.read_bytes += bytes;
-  auto done = [self = shared_from_this(), index, partition, from = fetch.from, bytes,
+  in_flight_.read_bytes += expected;
+  auto done = [self = shared_from_this(), index, partition, from = fetch.from, expected,
                counted = io::FetchReads::Read(bounds_.counted_in)](Result<leader::TailRead> read) mutable {
     --self->in_flight_.reads;
     counted.end();
-    self->in_flight_.read_bytes -= bytes;
+    self->in_flight_.read_bytes -= expected;
     self->on_read(index, *partition, from, read);
     self->run();
   };
@@ -178,8 +180,18 @@ void ShardRead::read(std::uint32_t index, const metadata::PartitionPtr& partitio
 
 void ShardRead::on_read(std::uint32_t index, const metadata::PartitionInfo& partition, Offset from,
                         Result<leader::TailRead>& read) {
+  const metadata::SegmentInfo& segment = *partition.segment_at(from);
+  if (bounds_.counted_in != nullptr && read && !read->batches.empty()) {
+    const std::size_t first_bytes = read->batches.front().size();
+    bounds_.counted_in->note_batch(first_bytes);
+    // All reads in flight may turn out to be oversized. Those that come too late are left to the next fetch.
+    if (first_bytes > io::FetchReads::kOversized && bytes_read_ > 0 && bytes_read_ >= bounds_.max_bytes) {
+      if (!segment.sealed()) partitions_[index].learn(read->watermarks());
+      return;
+    }
+  }
   const PartitionFetch::Added added =
-      partitions_[index].add(read, partition, *partition.segment_at(from), bounds_.isolation, part_of(index));
+      partitions_[index].add(read, partition, segment, bounds_.isolation, part_of(index));
   bytes_read_ += added.bytes;
   if (added.has_more) to_poll_.push_front(index);
 }

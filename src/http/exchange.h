@@ -19,6 +19,7 @@
 #include "http/message.h"
 #include "http/parameters.h"
 #include "http/tokens.h"
+#include "io/fetch_reads.h"
 #include "io/flow.h"
 #include "io/flow_set.h"
 #include "net/client/user_rates.h"
@@ -47,7 +48,10 @@ struct Context {
   std::function<void(Probe, std::function<void(std::string)> done)> probe;
   storage::DecompressionBudget decompressed{};
   std::size_t max_scan_bytes = kLargestMemory.http_scans;
-  std::size_t scan_bytes = 0;  ///< in the buffers of all RecordScans
+  std::size_t scan_bytes = 0;         ///< in the buffers of all RecordScans
+  std::size_t reading_scans = 0;      ///< RecordScans that await records which exist
+  io::TimePoint last_scan_read = {};  ///< when the newest of those began to read
+  std::shared_ptr<io::FetchReads> scan_reads = std::make_shared<io::FetchReads>(max_scan_bytes);
   /// The rates of users that have a rate limit. A rate outlives the user's connections, since many clients open a
   /// connection for each request.
   std::map<std::string, std::shared_ptr<net::UserRate>> user_rates = {};

@@ -18,6 +18,9 @@ constexpr std::size_t kSliceBytes = limits::kMiB;
 constexpr std::size_t kMinShareBytes = 8 * limits::kKiB;
 constexpr std::size_t kMaxRunBytes = 16 * limits::kMiB;
 constexpr auto kLeaderPause = std::chrono::milliseconds(50);
+constexpr auto kMemoryPause = std::chrono::milliseconds(5);
+/// A read that waits for a slow node or the bucket lets another begin.
+constexpr auto kStalledAfter = std::chrono::milliseconds(250);
 
 bool has_more(const RecordScan::Range& range) { return range.next < std::min(range.end, range.until); }
 
@@ -41,7 +44,9 @@ std::size_t RecordScan::max_run_bytes() const { return std::min(exchange_.contex
 
 io::Flow<Status> RecordScan::run(Visit visit, io::Duration wait) {
   io::Loop& loop = exchange_.context.loop;
-  Run run{.all_bytes = exchange_.context.scan_bytes, .buffers = std::vector<Buffer>(ranges_.size())};
+  Run run{.all_bytes = exchange_.context.scan_bytes,
+          .reading_scans = exchange_.context.reading_scans,
+          .buffers = std::vector<Buffer>(ranges_.size())};
   const io::TimePoint wait_until = loop.now() + wait;
   io::TimePoint scan_until = loop.now() + limits::kMaxScanTime;
   for (io::Duration pause{0}; !finished();) {
@@ -63,18 +68,35 @@ io::Flow<Status> RecordScan::run(Visit visit, io::Duration wait) {
   co_return Status();
 }
 
-io::Flow<Status> RecordScan::refill(Run& run, io::Duration wait) {
-  if (run.all_bytes >= exchange_.context.max_scan_bytes) {
-    co_return fail(ErrorCode::kOverloaded, "too many reads at a time");
+bool RecordScan::others_fill_memory(const Run& run) const {
+  return run.all_bytes - run.bytes >= exchange_.context.max_scan_bytes;
+}
+
+/// A read may bring a batch of any size, so it counts as the largest. A run that holds batches does not wait for those
+/// of others, who may be waiting for its own.
+io::Flow<Status> RecordScan::await_memory(const Run& run) {
+  io::Loop& loop = exchange_.context.loop;
+  const std::size_t max_reading = std::max<std::size_t>(exchange_.context.max_scan_bytes / kMaxRunBytes, 1);
+  for (const io::TimePoint until = loop.now() + limits::kMaxScanTime;; co_await io::delay(loop, kMemoryPause)) {
+    Status room = exchange_.channel.check_memory();
+    const bool is_crowded =
+        run.reading_scans >= max_reading && loop.now() - exchange_.context.last_scan_read < kStalledAfter;
+    if (room && (is_crowded || (run.bytes == 0 && others_fill_memory(run)))) {
+      room = fail(ErrorCode::kOverloaded, "too many reads at a time");
+    }
+    if (room || loop.now() >= until) co_return room;
   }
-  WALRUS_CO_TRY(exchange_.channel.check_memory());
+}
+
+io::Flow<Status> RecordScan::refill(Run& run, io::Duration wait) {
+  WALRUS_CO_TRY(co_await await_memory(run));
   std::vector<std::size_t> indexes;
   std::vector<Reader::PartitionRead> reads;
   for (std::size_t i = 0; i < ranges_.size(); ++i) {
     const Range& range = ranges_[i];
     if (!run.buffers[i].batches.empty() || range.next >= range.until) continue;
     run.buffers[i].asked = true;
-    if (run.bytes >= max_run_bytes()) continue;
+    if (run.bytes >= max_run_bytes() || others_fill_memory(run)) continue;
     indexes.push_back(i);
     reads.push_back({.partition = range.partition->name,
                      .from = range.next,
@@ -85,9 +107,13 @@ io::Flow<Status> RecordScan::refill(Run& run, io::Duration wait) {
   if (wait > io::Duration(0)) exchange_.channel.park();
   const Reader::Bounds bounds{.max_bytes = max_run_bytes(),
                               .max_wait = std::max(wait, io::Duration(0)),
-                              .isolation = Isolation::kReadCommitted};
+                              .isolation = Isolation::kReadCommitted,
+                              .counted_in = exchange_.context.scan_reads.get()};
+  run.set_reading(wait <= io::Duration(0));
+  if (run.is_reading) exchange_.context.last_scan_read = exchange_.context.loop.now();
   auto parts = co_await io::completion<std::vector<Result<Reader::Part>>>(
       [&](auto done) { exchange_.context.reader.read(std::move(reads), bounds, alive_, done); });
+  run.set_reading(false);
   run.retriable.reset();
   for (std::size_t k = 0; k < parts.size(); ++k) {
     Range& range = ranges_[indexes[k]];

@@ -15,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/limits.h"
@@ -59,15 +60,27 @@ class RecordScan {
   /// Counts the buffers of a run in Context::scan_bytes.
   struct Run {
     std::size_t& all_bytes;
+    std::size_t& reading_scans;
     std::vector<Buffer> buffers;
     std::size_t bytes = 0;
     std::size_t read_bytes = 0;
     std::size_t open_batches = 0;  // buffers with a `reader`
     std::optional<Error> retriable = {};
     bool taken = false;
-    ~Run() { all_bytes -= bytes; }
+    bool is_reading = false;  // counted in reading_scans
+
+    void set_reading(bool now) {
+      reading_scans = reading_scans + (now ? 1 : 0) - (std::exchange(is_reading, now) ? 1 : 0);
+    }
+    ~Run() {
+      all_bytes -= bytes;
+      set_reading(false);
+    }
   };
 
+  /// Waits while other runs use the memory. kOverloaded after limits::kMaxScanTime.
+  io::Flow<Status> await_memory(const Run& run);
+  bool others_fill_memory(const Run& run) const;
   io::Flow<Status> refill(Run& run, io::Duration wait);
   Status advance(Run& run, std::size_t index, bool may_decompress = false);
   /// False if the run must finish other batches first.

@@ -113,8 +113,7 @@ struct Context {
       std::make_shared<SessionPartitions>(options.memory.fetch_session_partitions);
   std::shared_ptr<SessionPartitions> share_session_partitions =
       std::make_shared<SessionPartitions>(options.memory.share_session_partitions);
-  std::shared_ptr<io::FetchReads> fetch_reads =
-      std::make_shared<io::FetchReads>(options.memory.responses / limits::kMaxBatchBytes);
+  std::shared_ptr<io::FetchReads> fetch_reads = std::make_shared<io::FetchReads>(options.memory.responses);
   std::shared_ptr<ShareSessionIndex> share_sessions = std::make_shared<ShareSessionIndex>();
   std::shared_ptr<DepartedNodes> departed_nodes = std::make_shared<DepartedNodes>(loop, metadata);
   /// Requests of the shard that go on when their client disconnects (handlers/items.h).

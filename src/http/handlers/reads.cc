@@ -118,11 +118,17 @@ io::Flow<Result<std::uint64_t>> reach_back(Exchange& exchange, RecordScan::Range
 
 /// For the position "-N", `scan` covers the last N records of each partition, `count` in all. Skips the oldest records,
 /// so that N (`wanted`) remain.
-io::Flow<Status> keep_last(RecordScan& scan, std::uint64_t count, std::uint64_t wanted) {
-  if (count <= wanted) co_return Status();
-  co_return co_await scan.run([&](std::uint32_t, const storage::RecordView&) {
-    return --count == wanted ? Verdict::kLastTaken : Verdict::kSkipped;
-  });
+io::Flow<Status> keep_last(io::Loop& loop, RecordScan& scan, std::uint64_t count, std::uint64_t wanted) {
+  for (const io::TimePoint deadline = loop.now() + 5 * limits::kMaxScanTime; count > wanted && scan.more();) {
+    if (loop.now() >= deadline) {
+      co_return fail(ErrorCode::kTimedOut,
+                     "the last records of all partitions take too long to find; choose one with partition=");
+    }
+    WALRUS_CO_TRY(co_await scan.run([&](std::uint32_t, const storage::RecordView&) {
+      return --count == wanted ? Verdict::kLastTaken : Verdict::kSkipped;
+    }));
+  }
+  co_return Status();
 }
 
 io::Flow<Result<std::vector<RecordScan::Range>>> ranges_to_read(Exchange& exchange, const TopicPosition& from) {
@@ -222,7 +228,7 @@ Handled read_records(Exchange& exchange) {
     count += found;
   }
   RecordScan scan(exchange, std::move(ranges));
-  if (from.before_end) WALRUS_CO_TRY(co_await keep_last(scan, count, *from.before_end));
+  if (from.before_end) WALRUS_CO_TRY(co_await keep_last(exchange.context.loop, scan, count, *from.before_end));
   if (is_tail) co_return co_await tail(exchange, scan, options);
   WALRUS_CO_ASSIGN(const Json page, co_await read_page(exchange, scan, options, options.wait));
   co_return json_response(page);
