@@ -84,13 +84,24 @@ constexpr std::size_t max_request_bytes(const MemoryAmounts& memory) {
   return std::clamp(2 * memory.large_frames, limits::kMinMaxRequestBytes, limits::kMaxKafkaFrameBytes);
 }
 
+/// A batch that exceeds `writes` is written alone, and is in memory several times on its way to the replicas' disks.
+constexpr std::size_t max_written_batch_bytes(const MemoryAmounts& memory) {
+  return std::max(2 * memory.writes, 8 * limits::kMiB);
+}
+
+/// Of a shard. Each pass holds a batch of its input and one of its output.
+constexpr std::size_t max_cleaning_passes(const MemoryAmounts& memory) {
+  return std::clamp<std::size_t>(memory.decompressed / (4 * limits::kMiB), 1, limits::kPassesInFlight);
+}
+
 /// Snapshots and checkpoints need copies of the metadata, so its pool is this many times its budget.
 inline constexpr std::size_t kMemoryPerMetadataByte = 3;
 
 struct MemoryPool {
   std::string_view name;
-  unsigned percent;      ///< of what divide_memory() divides
-  bool refuses = false;  ///< when it is full. Otherwise its users wait, or it is a cache
+  unsigned percent;  ///< of what divide_memory() divides
+  /// Health warns at this share of a pool that refuses what is new. 0: its users wait, or it is a cache.
+  unsigned warning_percent = 0;
 };
 inline constexpr auto kMemoryPools = std::to_array<MemoryPool>({{"requests", 5},
                                                                 {"writes", 6},
@@ -99,13 +110,13 @@ inline constexpr auto kMemoryPools = std::to_array<MemoryPool>({{"requests", 5},
                                                                 {"replication", 4},
                                                                 {"caches", 3},
                                                                 {"compression", 3},
-                                                                {"groups", 3, true},
-                                                                {"producers", 4, true},
+                                                                {"groups", 3, 35},  // one client gets less than half
+                                                                {"producers", 4, 80},
                                                                 {"fetches", 3},
                                                                 {"mirrors", 1},
                                                                 {"bucket", 2},
                                                                 {"sockets", 11},
-                                                                {"connections", 14, true},
+                                                                {"connections", 14, 80},
                                                                 {"metadata", 17},
                                                                 {"compaction", 3},
                                                                 {"http", 3}});

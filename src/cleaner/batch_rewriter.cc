@@ -14,6 +14,8 @@ namespace {
 
 constexpr std::uint64_t kMaxBatchOffsets = std::numeric_limits<std::int32_t>::max();
 constexpr std::int64_t kNoTimestamp = -1;
+/// What longer offset deltas usually add to a record at most.
+constexpr std::size_t kMaxRecordGrowth = 2;
 
 SharedBytes with_header(std::string batch, storage::BatchHeader header) {
   storage::store_batch_header(batch, header);
@@ -39,7 +41,10 @@ Result<std::size_t> BatchRewriter::add(const SharedBytes& batch, storage::Batche
     to.emplace_back(storage::placeholder_marker_batch(stored.base_offset, end_, stored.max_timestamp_ms));
     return batch.size();
   }
-  WALRUS_ASSIGN(const SharedBytes plain, storage::plain(batch, budget_));
+  WALRUS_ASSIGN(SharedBytes plain, storage::plain(batch, budget_));
+  const std::size_t plain_bytes = plain.size();
+  // Growing would copy a large batch, and need its memory twice.
+  if (plain_bytes > limits::kMaxBatchBytes) builder_.expect(plain_bytes + stored.records * kMaxRecordGrowth);
   const bool with_producer = filter_.keeps_producer(stored);
   if (with_producer || stored.end_offset() - end_ > kMaxBatchOffsets) cover_until(stored.base_offset, to);
   const Offset base = end_;
@@ -58,17 +63,18 @@ Result<std::size_t> BatchRewriter::add(const SharedBytes& batch, storage::Batche
     builder_.add(*record);
   }
   if (with_producer) leave_out_until(stored.end_offset());
-  if (builder_.empty()) return plain.size();
+  plain = {};  // it may have 32 MiB, as may the new batch and the buffer for its compression
+  if (builder_.empty()) return plain_bytes;
   end_ += builder_.offsets();
   if (builder_.records() == stored.records && base == stored.base_offset && end_ == stored.end_offset()) {
-    builder_.back_to({});
+    builder_.clear();
     // A copy, since the stored batch shares its memory with all that were read together with it.
     to.push_back(with_producer || stored.producer_id < 0 ? SharedBytes::copy_of(batch.view())
                                                          : without_producer(batch, stored));
   } else {
     WALRUS_ASSIGN(to.emplace_back(), finish(stored, base, with_producer));
   }
-  return plain.size();
+  return plain_bytes;
 }
 
 Result<SharedBytes> BatchRewriter::finish(const storage::BatchHeader& stored, Offset base, bool with_producer) {
@@ -81,6 +87,7 @@ Result<SharedBytes> BatchRewriter::finish(const storage::BatchHeader& stored, Of
   // Longer offset deltas can make the records larger than a reader would decompress.
   if (stored.codec() == storage::Codec::kNone || records.empty() ||
       records.size() > limits::kMaxDecompressedBatchBytes) {
+    if (plain.capacity() > 2 * plain.size() + limits::kMaxBatchBytes / 16) plain.shrink_to_fit();
     return with_header(std::move(plain), header);
   }
   std::string compressed(storage::kBatchHeaderBytes, '\0');

@@ -72,7 +72,7 @@ void Cleaner::start_passes() {
   }
   if (!context_.metadata.in_contact()) return;
   for (auto& [began, each] : assigned_) {
-    if (each.running || in_flight == limits::kPassesInFlight) continue;
+    if (each.running || in_flight == context_.max_passes) continue;
     metadata::PartitionPtr partition = context_.metadata.view()->find_partition(each.partition);
     const std::size_t bytes = map_bytes_for(context_, *partition);
     const bool large = bytes > limits::kSmallKeyMapBytes;

@@ -1,6 +1,6 @@
 // Runs the passes of compaction that the metadata gives to this node, for the partitions of one shard.
 //
-// The oldest passes run first, limits::kPassesInFlight at a time. One pass of the whole node may have a large map of
+// The oldest passes run first, CleanerContext::max_passes at a time. One pass of the whole node may have a large map of
 // keys; small passes do not wait for it. A pass that the metadata has ended is dropped at once, before its files are
 // deleted. While the node's cleaner is paused it gives up each pass that it gets.
 //

@@ -36,6 +36,7 @@ struct CleanerContext {
   std::function<bool(std::string_view partition)> owns;  ///< which partitions are this shard's
   std::size_t map_bytes = limits::kKeyMapBytes;
   std::uint64_t merged_bytes = limits::kCleanedSegmentBytes;  ///< a topic's configs may lower it
+  std::size_t max_passes = limits::kPassesInFlight;           ///< at a time
 };
 
 }  // namespace walrus::cleaner

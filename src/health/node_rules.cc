@@ -40,8 +40,18 @@ void check_disk(const NodeFacts& node, Findings& findings) {
   }
 }
 
+std::string advice_for_pool(std::string_view pool) {
+  if (pool == "connections") {
+    return "At the limit it refuses new ones. That follows from --memory-bytes, --max-connections and the limit of "
+           "open files.";
+  }
+  const char* const refusal = pool == "groups"
+                                  ? "It refuses the new members of a client that has half of what the others leave."
+                                  : "At the limit it refuses new ones.";
+  return fmt::format("{} Raise --memory-bytes, or add nodes.", refusal);
+}
+
 void check_memory(const NodeFacts& node, Findings& findings) {
-  constexpr std::uint64_t kPoolWarningPercent = 80;
   const MemoryFacts& memory = node.memory;
   const std::uint64_t mebibytes = memory.limit_bytes / limits::kMiB;
   if (memory.limit_bytes < memory.min_bytes) {
@@ -58,17 +68,14 @@ void check_memory(const NodeFacts& node, Findings& findings) {
   }
   for (const MemoryFacts::Pool& pool : memory.pools) {
     const auto* const known = std::ranges::find(kMemoryPools, pool.name, &MemoryPool::name);
-    if (known == kMemoryPools.end() || !known->refuses ||
-        100 * pool.used_bytes <= kPoolWarningPercent * pool.limit_bytes) {
+    if (known == kMemoryPools.end() || known->warning_percent == 0 ||
+        100 * pool.used_bytes <= known->warning_percent * pool.limit_bytes) {
       continue;
     }
     findings.push_back(
         {kind("pool_nearly_full"),
-         fmt::format("node {} has over {} % of the {} that it can hold", node.id, kPoolWarningPercent, pool.name),
-         pool.name == "connections"
-             ? "At the limit it refuses new ones. That follows from --memory-bytes, --max-connections and the limit of "
-               "open files."
-             : "At the limit it refuses new ones. Raise --memory-bytes or --shards, or add nodes."});
+         fmt::format("node {} has over {} % of the {} that it can hold", node.id, known->warning_percent, pool.name),
+         advice_for_pool(pool.name)});
   }
 }
 

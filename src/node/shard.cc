@@ -168,7 +168,8 @@ void Shard::open_background_work() {
                                            .self = self,
                                            .owns = owns,
                                            .map_bytes = options.cleaner_map_bytes,
-                                           .merged_bytes = options.cleaned_segment_bytes});
+                                           .merged_bytes = options.cleaned_segment_bytes,
+                                           .max_passes = max_cleaning_passes(options.leader.memory)});
   if (node_.backup_) {
     backup_.emplace(
         backup::Context{loop, metadata, node_.bucket_for_(loop), node_.bucket_counters_, node_.backup_options_},

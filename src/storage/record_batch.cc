@@ -304,7 +304,7 @@ SharedBytes BatchBuilder::finish_shared(Offset base) {
 void BatchBuilder::clear() {
   forget();
   if (buffer_.capacity() > kLargestCopied) {
-    buffer_ = {};
+    std::string().swap(buffer_);  // assigning an empty string would keep the capacity
   } else {
     buffer_.clear();
   }
