@@ -47,6 +47,14 @@ bool carries_records(std::string_view input) {
 /// The length of the frame that `input` begins with, including the length prefix.
 std::size_t whole_frame(std::string_view input) { return kLengthBytes + load_big<std::uint32_t>(input.data()); }
 
+std::string why_too_long(std::string_view input, std::size_t max_bytes) {
+  if (input.starts_with("\x16\x03")) return "it speaks TLS, and this port has none";
+  const std::size_t bytes = whole_frame(input) - kLengthBytes;
+  if (bytes <= max_bytes || bytes > limits::kMaxKafkaFrameBytes)
+    return "its request is too long, or not one of Kafka's";
+  return fmt::format("its request has {} bytes, and this node's --memory-bytes allows {}", bytes, max_bytes);
+}
+
 /// Null for the requests that wait for other members of a group.
 DurationHistogram* durations_of(std::int16_t key, Counters& counters) {
   if (key == kJoinGroupKey || key == kSyncGroupKey) return nullptr;
@@ -118,9 +126,7 @@ Connection::Taken Connection::take(std::string_view& input) {
     if (!session_.may_accept_request(key_ != kProduceKey)) return Taken::kBlocked;
     const std::size_t whole = whole_frame(input);
     if (whole > kLengthBytes + session_.memory().max_request_bytes() || user_.needs_login_for(whole)) {
-      const bool speaks_tls = input.starts_with("\x16\x03");
-      log_disconnection(speaks_tls ? "it speaks TLS, and this port has none"
-                                   : "its request is too long, or not one of Kafka's");
+      log_disconnection(why_too_long(input, session_.memory().max_request_bytes()));
       return Taken::kBroken;
     }
     if (!bare_login_ && carries_records(input) && waits_for_quota(input)) return Taken::kBlocked;

@@ -1,19 +1,25 @@
 """A node stays within --memory-bytes and its limit of open files (docs/operating/sizing.md). `./dev bench memory` has heavy loads."""
 
+import concurrent.futures
 import json
+import pathlib
+import re
 import resource
 import socket
 import subprocess
+import time
+import urllib.error
 import urllib.parse
 import urllib.request
 
 from kafka.protocol.produce import ProduceRequest
+from kafka.record.default_records import DefaultRecordBatchBuilder
 
 from kafka_port import batch
 from node_case import WALRUSD, NodeCase
 from nodes import until
 
-GZIP, POLICY_VIOLATION = 1, 44
+GZIP, MESSAGE_TOO_LARGE, POLICY_VIOLATION = 1, 10, 44
 
 
 def get(node, path):
@@ -22,7 +28,11 @@ def get(node, path):
 
 
 def write_to_all(port, topic, partitions, records):
-    response = port.call(ProduceRequest[7](None, -1, 60000, [(topic, [(index, records) for index in range(partitions)])]))
+    return write_to(port, topic, range(partitions), records)
+
+
+def write_to(port, topic, partitions, records):
+    response = port.call(ProduceRequest[7](None, -1, 60000, [(topic, [(index, records) for index in partitions])]))
     return {each[1] for each in response.topics[0][1]}
 
 
@@ -52,6 +62,7 @@ class Memory(NodeCase):
         node.process.terminate()
         self.await_exit(node, 0)
         self.await_log(self.launch(node, "--memory-bytes", "128MiB", "--shards", "1"), "Kafka clients can connect")
+        self.assertIn("and this node's budget is 4: new topics and groups are refused", self.log(node))
         self.assertEqual(self.kafka(node).produce("fits", batch([b"x"]), 2999), (0, 0))
         until(lambda: "budget" in self.try_cli(node, "status").stdout, "status says that the metadata needs more")
 
@@ -93,6 +104,77 @@ class Memory(NodeCase):
             if not page["more"]:
                 break
         self.assertEqual(sorted(found), [(partition, offset) for partition in range(100) for offset in (7, 507)])
+
+    def search_all(self, node, topic):
+        """The number of records that a search without a match has looked at."""
+        scanned, query = 0, {"contains": "absent"}
+        while True:
+            page = json.loads(get(node, f"/v1/topics/{topic}/records?" + urllib.parse.urlencode(query)))
+            scanned += page["scanned"]
+            query["from"] = page["cursor"]
+            if not page["more"]:
+                return scanned
+
+    def test_a_search_does_not_refuse_itself_for_the_batches_that_it_holds(self):
+        node = self.start("--memory-bytes", "256MiB", "--shards", "1")
+        port = self.kafka(node)
+        self.assertEqual(port.create("t", 8), 0)
+        for _ in range(3):
+            self.assertEqual(write_to_all(port, "t", 8, batch([b"x" * 1000] * 900)), {0})
+        self.assertEqual(self.search_all(node, "t"), 3 * 8 * 900)
+
+    def test_searches_of_the_largest_records_take_turns(self):
+        node = self.start("--memory-bytes", "256MiB", "--shards", "1")
+        port = self.kafka(node)
+        self.cli(node, "topic", "create", "t", "partitions=12", "max.message.bytes=16000000")
+        largest = batch([b"x" * 15_000_000])
+        for partition in range(12):
+            self.assertEqual(write_to(port, "t", [partition], largest), {0})
+        with concurrent.futures.ThreadPoolExecutor(6) as pool:
+            self.assertEqual(list(pool.map(lambda _: self.search_patiently(node, "t"), range(6))), [12] * 6)
+        self.assert_peak_below(node, 160)
+
+    def assert_peak_below(self, node, mebibytes):
+        if node.metrics()["memory"]["heap_bytes"]:  # a sanitizer has its own allocator, which keeps what is freed
+            status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
+            self.assertLess(int(re.search(r"VmHWM:\s+(\d+) kB", status)[1]) >> 10, mebibytes)
+
+    def test_a_batch_that_is_too_large_for_the_node_is_refused(self):
+        node = self.start("--memory-bytes", "128MiB", "--shards", "1")
+        self.cli(node, "topic", "create", "t", "max.message.bytes=16000000")
+        port = self.kafka(node)
+        self.assertEqual(write_to_all(port, "t", 1, batch([b"x" * 15_000_000])), {MESSAGE_TOO_LARGE})
+        self.assertEqual(write_to_all(port, "t", 1, batch([b"x" * (9 << 20)])), {0})
+
+    def test_the_largest_compressed_batches_are_compacted_within_the_memory(self):
+        node = self.start("--memory-bytes", "128MiB", "--shards", "1")
+        self.cli(node, "topic", "create", "t", "partitions=4", "cleanup.policy=compact", "segment.ms=1000", "min.cleanable.dirty.ratio=0.01")
+        port = self.kafka(node)
+        builder = DefaultRecordBatchBuilder(2, GZIP, False, -1, -1, -1, 1 << 30)
+        for offset in range(300):
+            builder.append(offset, int(time.time() * 1000), b"%d" % (offset % 290), b"x" * 100_000, [])
+        records = bytes(builder.build())
+        for partition in range(4):
+            self.assertEqual(write_to(port, "t", [partition], records), {0})
+        until(lambda: self.log(node).count("cleaned up to offset 300") == 4, "all partitions are cleaned")
+        self.assert_peak_below(node, 128)
+
+    def test_the_last_records_are_found_although_that_takes_several_runs(self):
+        node = self.start("--memory-bytes", "256MiB", "--shards", "1")
+        port = self.kafka(node)
+        self.assertEqual(port.create("t", 100), 0)
+        self.assertEqual(write_to_all(port, "t", 100, batch([b"x" * 1000] * 1000, codec=GZIP)), {0})
+        self.assertEqual(len(json.loads(get(node, "/v1/topics/t/records?from=-2"))["records"]), 2)
+
+    def search_patiently(self, node, topic):
+        def attempt():
+            try:
+                return self.search_all(node, topic)
+            except urllib.error.HTTPError as error:
+                self.assertEqual(error.code, 503)
+                return None
+
+        return until(attempt, "a search gets its turn")
 
 
 resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)

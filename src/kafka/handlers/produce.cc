@@ -308,6 +308,12 @@ KafkaError request_error(const Context& context, const Caller& caller, const Pro
   return request.acks >= -1 && request.acks <= 1 ? KafkaError::kNone : KafkaError::kInvalidRequiredAcks;
 }
 
+std::string why_too_large(std::size_t bytes, std::size_t of_topic, std::size_t of_node) {
+  if (bytes > of_topic)
+    return fmt::format("the batch has {} bytes; the topic's max.message.bytes is {}", bytes, of_topic);
+  return fmt::format("the batch has {} bytes; this node's --memory-bytes allows {}", bytes, of_node);
+}
+
 }  // namespace
 
 void handle_produce(const Context& context, const Caller& caller, const ProduceRequest& request, Responder responder) {
@@ -324,6 +330,7 @@ void handle_produce(const Context& context, const Caller& caller, const ProduceR
   const std::int64_t now_ms = context.loop.wall_ms();
   const bool redirects = request.acks != 0 && redirects_to_leaders(context, *view);
   const auto pending = std::make_shared<PendingProduce>(context, caller, request, std::move(responder));
+  const std::size_t of_node = max_written_batch_bytes(context.options.memory);
   const auto add = [&](const FoundTopic& topic, const ProduceRequest::Partition& partition_request,
                        auto& partition_response, const ProduceRequest::Topic& topic_request) {
     const std::string_view records = partition_request.records.value_or(Bytes{}).view;
@@ -339,10 +346,9 @@ void handle_produce(const Context& context, const Caller& caller, const ProduceR
       end_connection_if_link_is_slow(context, caller, *view);
       return pending->refuse_part(slot, KafkaError::kNotLeaderOrFollower);
     }
-    if (const std::size_t max_bytes = admin::max_message_bytes(partition->topic->options); records.size() > max_bytes) {
-      return pending->refuse_part(
-          slot, KafkaError::kMessageTooLarge,
-          fmt::format("the batch has {} bytes; the topic's max.message.bytes is {}", records.size(), max_bytes));
+    if (const std::size_t of_topic = admin::max_message_bytes(partition->topic->options);
+        records.size() > std::min(of_topic, of_node)) {
+      return pending->refuse_part(slot, KafkaError::kMessageTooLarge, why_too_large(records.size(), of_topic, of_node));
     }
     caller.note_topic(Direction::kIn, topic.topic->name);
     pending->add(slot, partition.info, rules_of(*topic.topic, now_ms), records);
