@@ -87,7 +87,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} refuses new topics, groups and transactional ids, or is about to."
-          description: "walrus-cli status shows which table takes the metadata's budget. Delete what is unused, or raise --metadata-bytes."
+          description: "walrus-cli status shows which table takes the metadata's budget. Delete what is unused, or raise --memory-bytes or --metadata-bytes."
       - alert: WalrusCertificateExpired
         expr: walrus_findings{kind="certificate_expired"} > 0
         labels: {severity: critical}
@@ -105,7 +105,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The metadata of {{ $labels.job }} takes {{ $value | humanizePercentage }} of its budget."
-          description: "walrus-cli status shows which table takes it. Delete what is unused, or raise --metadata-bytes."
+          description: "walrus-cli status shows which table takes it. Delete what is unused, or raise --memory-bytes or --metadata-bytes."
       - alert: WalrusBackupFailing
         expr: max by (job) (walrus_backup_failing) > 0
         for: 30m

@@ -249,7 +249,8 @@ GroupError Coordinator::admit(Group* group, const Sender& sender, std::size_t gr
     if (group != nullptr) group->charge.transfer_to(sender);
     return GroupError::kNone;
   }
-  log_refusal(fmt::format("client {}: a member of a group is refused: {}", sender.source, kNoMemoryForMembers));
+  log_refusal(fmt::format("client {}: a member of a group is refused: {}, or raise --memory-bytes", sender.source,
+                          kNoMemoryForMembers));
   // Clients silently retry kCoordinatorLoadInProgress, which is right only if other clients may free space.
   return budget_.is_own_excess(sender, growth, group != nullptr ? &group->charge : nullptr)
              ? GroupError::kGroupMaxSizeReached

@@ -109,8 +109,11 @@ void check_metadata(const NodeFacts& node, Findings& findings) {
         {cluster.metadata_percent >= kMetadataFullPercent ? kind("metadata_full") : kind("metadata_nearly_full"),
          fmt::format("the metadata takes {} % of its budget, most of it for {}", cluster.metadata_percent,
                      cluster.largest_table),
-         "At 100 %, new topics, groups and transactional ids are refused. Delete what is unused, or raise "
-         "--metadata-bytes."});
+         fmt::format("At 100 %, new topics, groups and transactional ids are refused. Delete what is unused, or raise "
+                     "--memory-bytes or --metadata-bytes{}.",
+                     cluster.budget_node == 0
+                         ? ""
+                         : fmt::format(" on node {}, whose budget is the lowest", cluster.budget_node))});
   }
   if (cluster.metadata_version > 0 && cluster.level < node.known_level && node.uptime_ms > kLevelRisesWithinMs) {
     findings.push_back(

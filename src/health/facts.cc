@@ -113,6 +113,7 @@ ClusterFacts read_cluster(Field metrics) {
                        .metadata_percent = 100 * metadata["used_bytes"].count() /
                                            std::max<std::uint64_t>(metadata["budget_bytes"].count(), 1),
                        .largest_table = largest_table(metadata["tables"].list()),
+                       .budget_node = metadata["budget_node_id"].count(),
                        .oldest_transaction_ms = metrics["oldest_transaction_age_ms"].time(),
                        .backup = {.error = backup["error"].text(),
                                   .buckets_differ = backup["buckets_differ"].flag(),

@@ -93,6 +93,7 @@ struct ClusterFacts {
   std::uint64_t lost_segments = 0;
   std::uint64_t metadata_percent = 0;  ///< of its budget
   std::string largest_table = {};
+  std::uint64_t budget_node = 0;  ///< whose budget for metadata is lower than that of others; 0: all are the same
   std::int64_t oldest_transaction_ms = 0;
   Backup backup = {};
   std::vector<std::string> mirror_problems = {};

@@ -126,6 +126,7 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
       .metadata_level = view->level(),
       .metadata_usage = metadata::usage_of(*view),
       .metadata_budget = metadata::budget_of(*view),
+      .metadata_budget_node = metadata::node_with_lowest_budget(*view),
       .topics = view->topic_count(),
       .voters = static_cast<std::uint64_t>(std::ranges::count_if(
           std::views::values(view->nodes()), [](const metadata::NodeInfo& node) { return node.voter; })),

@@ -126,6 +126,7 @@ Json metadata_json(const NodeMetrics& metrics) {
     tables.push_back({{"name", metadata::kTableNames[i]}, {"entries", use.entries}, {"bytes", use.bytes}});
   }
   return {{"budget_bytes", metrics.metadata_budget},
+          {"budget_node_id", metrics.metadata_budget_node.value()},
           {"used_bytes", metrics.metadata_usage.bytes()},
           {"snapshot_bytes", metrics.raft.snapshot_bytes},
           {"tables", std::move(tables)}};

@@ -32,6 +32,7 @@ struct NodeMetrics {
   std::uint32_t metadata_level = 0;  ///< of the cluster
   metadata::Usage metadata_usage = {};
   std::uint64_t metadata_budget = 0;
+  NodeId metadata_budget_node = {};  ///< as metadata::node_with_lowest_budget()
   std::uint64_t topics = 0;
   std::uint64_t voters = 0;                      ///< members of the Raft group that vote
   std::vector<metadata::NodeInfo> members = {};  ///< of the Raft group

@@ -106,6 +106,18 @@ std::uint64_t budget_of(const View& view) {
   return lowest.value_or(limits::kMetadataBytes);
 }
 
+NodeId node_with_lowest_budget(const View& view) {
+  const std::uint64_t lowest = budget_of(view);
+  NodeId found;
+  bool others_have_more = false;
+  for (const auto& [id, node] : view.nodes()) {
+    if (node.state != NodeState::kUp) continue;
+    if (node.metadata_bytes == lowest && found == NodeId()) found = id;
+    others_have_more = others_have_more || node.metadata_bytes > lowest;
+  }
+  return others_have_more ? found : NodeId();
+}
+
 Status check_budget(const View& view, std::uint64_t more_bytes) {
   if (!view.has(Feature::kBudget) || more_bytes == 0) return {};
   const Usage usage = usage_of(view);

@@ -40,6 +40,8 @@ Usage usage_of(const View& view);
 std::uint64_t memory_of(const View& view);
 /// The lowest --metadata-bytes of the nodes that are up.
 std::uint64_t budget_of(const View& view);
+/// The node that has that budget; 0 if all have the same.
+NodeId node_with_lowest_budget(const View& view);
 /// kMetadataFull when the state would exceed its budget with `more_bytes`. Nothing is refused without Feature::kBudget.
 Status check_budget(const View& view, std::uint64_t more_bytes);
 
