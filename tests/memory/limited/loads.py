@@ -31,7 +31,8 @@ TOPICS: dict[str, tuple[int, dict[str, str]]] = {
 # For a soak, whose records would fill the disk. The topics "light" and "searched" keep theirs.
 SHORT_RETENTION = {"retention.ms": "60000", "segment.ms": "60000"}
 SHORT_LIVED = ("small", "large", "transient", "recompressed")
-SOAK_PAUSE_SECONDS = 5
+SOAK_PAUSE_SECONDS = 15
+SOAK_SLOWDOWN = 4
 
 
 def log_lines() -> bytes:
@@ -85,6 +86,9 @@ class Loads:
         """`done[load] += await …` would overwrite what other clients have counted meanwhile."""
         self.done[load] += has_succeeded
 
+    async def pause(self, seconds: float) -> None:
+        await asyncio.sleep(seconds * (SOAK_SLOWDOWN if self.is_soak else 1))
+
     def forget_short_lived(self) -> None:
         for topic in self.ledgers:
             if self.is_soak and topic.name in SHORT_LIVED:
@@ -134,7 +138,7 @@ class Loads:
             while True:
                 link.writer.write(await self.fetch_of_start(topic, host, led) if self.is_soak else frame)
                 self.count("consumers", len(await link.receive()) > 100 * len(led))
-                await asyncio.sleep(10)
+                await self.pause(10)
 
     async def read_slowly(self, number: int) -> None:
         host, led = self.clients.route("large", number)
@@ -170,21 +174,21 @@ class Loads:
                     link.send("Metadata", 9, {"Topics": None})
                 for _ in range(100):
                     self.count("metadata", bool(await link.receive()))
-                await asyncio.sleep(10)
+                await self.pause(10)
 
     async def write_keys(self, number: int) -> None:
         host, led = self.clients.route("keyed", number)
         async with self.clients.connect(host) as link:
             while await self.write(link, "keyed", led, keyed_batch(2000 * (self.done["keys"] % 1550))):
                 self.done["keys"] += 1
-                await asyncio.sleep(0.1)
+                await self.pause(0.1)
 
     async def write_compressed(self, number: int) -> None:
         host, led = self.clients.route("recompressed", number)
         async with self.clients.connect(host) as link:
             while await self.write(link, "recompressed", led, self.log_lines):
                 self.done["recompression"] += 1
-                await asyncio.sleep(0.1)
+                await self.pause(0.1)
 
     async def write_with_new_ids(self, number: int) -> None:
         """Short-lived idempotent producers."""
@@ -192,7 +196,7 @@ class Loads:
         async with self.clients.connect(host) as link:
             while (given := await link.ask("InitProducerId", 1, {"TransactionalId": None}))["ErrorCode"] == 0:
                 self.count("producer ids", await self.write(link, "transient", led, batch([b"x"], given["ProducerId"])))
-                await asyncio.sleep(0.02)
+                await self.pause(0.02)
 
     async def search(self, number: int) -> None:
         def ask() -> Any:
@@ -208,7 +212,7 @@ class Loads:
         async with self.clients.connect(1) as link:
             while self.done["partitions"] < 10_000:
                 topic = f"more{next(self.numbers)}"
-                if await create(link, topic, 500, {}) != 0:
+                if await create(link, topic, 500, SHORT_RETENTION if self.is_soak else {}) != 0:
                     return
                 self.done["partitions"] += 500
                 await self.write(link, topic, list(range(500)), batch([b"x"]))
@@ -222,4 +226,4 @@ class Loads:
 
         await asyncio.sleep(5)
         await asyncio.gather(*(visit(each % 5 == 0) for each in range(1000)), return_exceptions=True)
-        await asyncio.sleep(15)
+        await self.pause(15)
