@@ -79,9 +79,9 @@ io::Flow<Status> RecordScan::await_memory(const Run& run) {
   const std::size_t max_reading = std::max<std::size_t>(exchange_.context.max_scan_bytes / kMaxRunBytes, 1);
   for (const io::TimePoint until = loop.now() + limits::kMaxScanTime;; co_await io::delay(loop, kMemoryPause)) {
     Status room = exchange_.channel.check_memory();
-    const bool is_crowded =
+    const bool awaits_turn =
         run.reading_scans >= max_reading && loop.now() - exchange_.context.last_scan_read < kStalledAfter;
-    if (room && (is_crowded || (run.bytes == 0 && others_fill_memory(run)))) {
+    if (room && (awaits_turn || (run.bytes == 0 && others_fill_memory(run)))) {
       room = fail(ErrorCode::kOverloaded, "too many reads at a time");
     }
     if (room || loop.now() >= until) co_return room;

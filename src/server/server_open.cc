@@ -4,13 +4,11 @@
 
 #include "base/limits.h"
 #include "base/log.h"
-#include "metadata/state/budget.h"
 #include "node/node_table.h"
 #include "server/copy_guard.h"
 #include "server/file_budget.h"
 #include "server/node_options.h"
 #include "server/server.h"
-#include "server/sized_settings.h"
 #include "server/status_only.h"
 #include "server/wal_check.h"
 #include "server/wal_directory.h"
@@ -112,7 +110,6 @@ Status Server::open_node() {
       [this](NodeId, io::Message message, io::Reply reply) { admin_->handle(std::move(message), std::move(reply)); });
   const metadata::View* const stored = node_->stored_view();
   WALRUS_TRY(guard_original(disk_, config_, self, stored, former_addresses_));
-  if (stored != nullptr) warn_if_metadata_exceeds(config_, metadata::usage_of(*stored).bytes());
   WALRUS_ASSIGN(status_only_, mark_status_only(disk_, config_.node_directory(), identity_, stored));
   const auto metrics = [this](std::move_only_function<void(stats::NodeMetrics)> done) {
     loop_.post([this, done = std::move(done)]() mutable { sampler_->sample(std::move(done)); });

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "base/limits.h"
-#include "base/log.h"
 #include "base/memory_pools.h"
 
 namespace walrus::server {
@@ -89,15 +88,6 @@ const Config& sized_defaults() {
 
 std::size_t connection_bytes(const Config& config) {
   return config.tls_certificate.empty() ? limits::kConnectionBytes : limits::kTlsConnectionBytes;
-}
-
-void warn_if_metadata_exceeds(const Config& config, std::uint64_t stored_bytes) {
-  if (stored_bytes <= config.metadata_bytes) return;
-  log::warn(
-      "the metadata takes {:.1f} MiB, and this node's budget is {:.0f}: new topics and groups are refused, and the "
-      "node may "
-      "need more than its --memory-bytes",
-      mebibytes(stored_bytes), mebibytes(config.metadata_bytes));
 }
 
 std::string describe_memory(const Config& config) {

@@ -20,7 +20,5 @@ const Config& sized_defaults();
 std::size_t connection_bytes(const Config& config);
 /// For the log: the size of each pool.
 std::string describe_memory(const Config& config);
-/// For the metadata that a data directory has at the start.
-void warn_if_metadata_exceeds(const Config& config, std::uint64_t stored_bytes);
 
 }  // namespace walrus::server

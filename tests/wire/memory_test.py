@@ -62,7 +62,7 @@ class Memory(NodeCase):
         node.process.terminate()
         self.await_exit(node, 0)
         self.await_log(self.launch(node, "--memory-bytes", "128MiB", "--shards", "1"), "Kafka clients can connect")
-        self.assertIn("and this node's budget is 4: new topics and groups are refused", self.log(node))
+        self.assertIn("and this node's budget is 4096 KiB: new topics and groups are refused", self.log(node))
         self.assertEqual(self.kafka(node).produce("fits", batch([b"x"]), 2999), (0, 0))
         until(lambda: "budget" in self.try_cli(node, "status").stdout, "status says that the metadata needs more")
 
@@ -148,7 +148,8 @@ class Memory(NodeCase):
 
     def test_the_largest_compressed_batches_are_compacted_within_the_memory(self):
         node = self.start("--memory-bytes", "128MiB", "--shards", "1")
-        self.cli(node, "topic", "create", "t", "partitions=4", "cleanup.policy=compact", "segment.ms=1000", "min.cleanable.dirty.ratio=0.01")
+        self.cli(node, "topic", "create", "t", "partitions=4", "cleanup.policy=compact", "segment.ms=1000",
+                 "min.cleanable.dirty.ratio=0.01")
         port = self.kafka(node)
         builder = DefaultRecordBatchBuilder(2, GZIP, False, -1, -1, -1, 1 << 30)
         for offset in range(300):

@@ -9,6 +9,7 @@
 #include "metadata/service/logged_commands.h"
 #include "metadata/service/new_cluster.h"
 #include "metadata/service/stored_view.h"
+#include "metadata/state/budget.h"
 
 namespace walrus::metadata {
 namespace {
@@ -101,6 +102,12 @@ Result<ViewPtr> stored_view_of(const raft::Consensus& member, const MetadataServ
                                ClusterState& state) {
   if (member.found() == Found::kDamaged) return fail(ErrorCode::kCorrupt, member.metrics().suspended);
   WALRUS_ASSIGN(ViewPtr view, view_after_stored_log(disk, options.directory, state));
+  if (const std::uint64_t bytes = usage_of(*view).bytes(); bytes > options.metadata_bytes) {
+    log::warn(
+        "the metadata takes {} KiB, and this node's budget is {} KiB: new topics and groups are refused, and the node "
+        "may need more than its --memory-bytes",
+        bytes / limits::kKiB, options.metadata_bytes / limits::kKiB);
+  }
   const NodeInfo* self = view->find_node(options.node_id);
   if (member.id() == raft_id_of(options.disk_id) || (self != nullptr && self->raft_id == member.id())) return view;
   return fail(ErrorCode::kUnavailable, "the log ends before what this node knew when it lost its files");

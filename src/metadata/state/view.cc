@@ -62,8 +62,7 @@ std::shared_ptr<const View> View::empty() {
 std::uint32_t View::common_level() const {
   std::optional<std::uint32_t> lowest;
   for (const auto& [id, node] : *nodes_) {
-    const bool applies = node.state != NodeState::kRemoved || node.member;
-    if (applies) lowest = std::min(lowest.value_or(node.level), node.level);
+    if (node.state != NodeState::kRemoved || node.member) lowest = std::min(lowest.value_or(node.level), node.level);
   }
   return lowest.value_or(level_);
 }

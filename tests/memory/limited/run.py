@@ -186,7 +186,8 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--rounds", type=int, default=1, help="how often the phases are repeated")
     parser.add_argument("--load", action="append", help="only this one; may be repeated")
     parser.add_argument("--no-faults", action="store_true", help="only the first phase")
-    parser.add_argument("--volume-bytes", type=int, default=VOLUME_BYTES_PER_SECOND, help="a second; 0: the real disk (default: %(default)s)")
+    parser.add_argument("--volume-bytes", type=int, default=VOLUME_BYTES_PER_SECOND,
+                        help="a second; 0: the real disk (default: %(default)s)")
     parser.add_argument("--soak", action="store_true", help="an hour of paced loads with a short retention; fails if a node grows")
     parser.add_argument("--shards", type=int, default=1, help="of walrusd (default: 1)")
     parser.add_argument("--directory", dest="build", type=lambda text: pathlib.Path(text).resolve(), required=True, help=argparse.SUPPRESS)
