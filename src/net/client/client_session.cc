@@ -135,7 +135,10 @@ void ClientSession::take_buffered() {
   const std::size_t before = input.size();
   take_requests(input);
   input_.drop(before - input.size());
-  if (input_.empty() && input_.allocated_bytes() > kKeptInputBytes) input_.release();
+  if (input_.allocated_bytes() <= kKeptInputBytes) return;
+  if (input_.empty()) return input_.release();
+  // The start of the next frame may wait long for its reservation, and must not keep the last frame's buffer.
+  if (input.size() != before && large_frame_.awaited_bytes() == 0 && input.size() <= kKeptInputBytes) input_.shrink();
 }
 
 void ClientSession::take_requests(std::string_view& input) {

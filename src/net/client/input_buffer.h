@@ -27,6 +27,11 @@ class InputBuffer {
   }
 
   std::size_t allocated_bytes() const { return bytes_.capacity() > std::string().capacity() ? bytes_.capacity() : 0; }
+  /// Frees what is allocated beyond view().
+  void shrink() {
+    std::string(view()).swap(bytes_);
+    taken_ = 0;
+  }
   /// Drops everything and frees the memory.
   void release() {
     std::string().swap(bytes_);  // assigning an empty string would keep the capacity

@@ -61,7 +61,8 @@ void LargeFrameReservation::enter(std::size_t bytes) {
   bytes_ = bytes;
   since_ = group_.sweep_number();
   taken_ = false;
-  session_.reserve_input(bytes);
+  // The read that completes a frame may bring the start of the next, for which the buffer would be copied.
+  session_.reserve_input(bytes + (bytes > limits::kMaxBatchBytes ? limits::kClientReadBytes : 0));
 }
 
 void LargeFrameReservation::restart_clock() { since_ = group_.sweep_number(); }
