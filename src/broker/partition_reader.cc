@@ -120,6 +120,7 @@ void PartitionReader::end_wait(std::uint64_t number) {
 
 void PartitionReader::begin(const ReadPtr& read, std::vector<PartitionRead> requests, const Bounds& bounds) {
   const std::size_t max_bytes = std::min(bounds.max_bytes, kMaxBytes);
+  const bool has_several = requests.size() > 1;
   std::vector<std::vector<PartitionFetch>> by_shard(directory_.shards.size());
   for (auto& of_shard : by_shard) of_shard.reserve(requests.size() / by_shard.size());
   for (std::uint32_t i = 0; i < requests.size(); ++i) {
@@ -132,12 +133,13 @@ void PartitionReader::begin(const ReadPtr& read, std::vector<PartitionRead> requ
   const std::size_t share = std::max<std::size_t>(max_bytes / static_cast<std::size_t>(shards), 1);
   read->min_bytes = std::min(read->min_bytes, share);  // one shard may have all the data
   read->shards_pending = static_cast<std::size_t>(shards);
-  const Bounds of_shard{.min_bytes = read->min_bytes,
-                        .max_bytes = share,
-                        .max_wait = read->wait_until - loop_.now(),
-                        .isolation = bounds.isolation,
-                        .skips_cold = bounds.skips_cold,
-                        .counted_in = bounds.counted_in};
+  const Bounds of_shard{
+      .min_bytes = read->min_bytes,
+      .max_bytes = share,
+      .max_wait = read->wait_until - loop_.now(),
+      .isolation = bounds.isolation,
+      .skips_cold = bounds.skips_cold,
+      .counted_in = bounds.counted_in != nullptr || !has_several ? bounds.counted_in : other_reads_.get()};
   const std::weak_ptr<Read> weak = read;
   for (std::size_t shard = 0; shard < by_shard.size(); ++shard) {
     if (by_shard[shard].empty()) continue;

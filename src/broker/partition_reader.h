@@ -144,6 +144,8 @@ class PartitionReader {
   io::Loop& loop_;
   const ShardDirectory& directory_;
   const std::size_t max_partitions_;
+  // For reads of several partitions without Bounds::counted_in. It has no limit, and only notices oversized batches.
+  const std::shared_ptr<io::FetchReads> other_reads_ = std::make_shared<io::FetchReads>(SIZE_MAX);
   std::map<std::uint64_t, ReadPtr> reads_;  // by number: the order in which they end must not depend on addresses
   std::uint64_t next_number_ = 0;
   std::size_t partitions_in_flight_ = 0;

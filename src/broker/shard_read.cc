@@ -165,9 +165,9 @@ void ShardRead::read(std::uint32_t index, const metadata::PartitionPtr& partitio
   auto done = [self = shared_from_this(), index, partition, from = fetch.from, expected,
                counted = io::FetchReads::Read(bounds_.counted_in)](Result<leader::TailRead> read) mutable {
     --self->in_flight_.reads;
-    counted.end();
     self->in_flight_.read_bytes -= expected;
     self->on_read(index, *partition, from, read);
+    counted.end();
     self->run();
   };
   const bool is_below_end = fetch.end && fetch.from < fetch.end->readable_end(bounds_.isolation);
