@@ -43,10 +43,13 @@ Result<std::string> decompress_records(Codec codec, std::string_view batch, cons
   WALRUS_ASSIGN(const auto decompressor,
                 Decompressor::open(codec, batch.substr(kBatchHeaderBytes), Decompressor::Frames::kAny));
   constexpr std::size_t kMaxBufferBytes = kBatchHeaderBytes + limits::kMaxDecompressedBatchBytes + 1;
+  constexpr std::size_t kLargeBytes = 4 * limits::kMiB;
   std::string bytes;
   std::size_t used = kBatchHeaderBytes;
   for (std::size_t capacity = std::min(kMaxBufferBytes, 4 * batch.size());;
        capacity = std::min(kMaxBufferBytes, 2 * capacity)) {
+    // Each copy needs the memory twice. Pages that are never written take none.
+    if (capacity > kLargeBytes) bytes.reserve(kMaxBufferBytes);
     bytes.resize_and_overwrite(capacity, [capacity](char*, std::size_t) { return capacity; });
     WALRUS_ASSIGN(const std::size_t count, decompressor->read({bytes.data() + used, capacity - used}));
     used += count;
@@ -56,7 +59,7 @@ Result<std::string> decompress_records(Codec codec, std::string_view batch, cons
     if (used < capacity) break;
   }
   bytes.resize(used);
-  bytes.shrink_to_fit();
+  if (used <= 2 * kLargeBytes) bytes.shrink_to_fit();
   return bytes;
 }
 
