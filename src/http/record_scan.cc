@@ -16,6 +16,7 @@ using Reader = broker::PartitionReader;
 
 constexpr std::size_t kSliceBytes = limits::kMiB;
 constexpr std::size_t kMinShareBytes = 8 * limits::kKiB;
+constexpr std::size_t kEvictedBytes = 2 * limits::kMiB;  // more than a block of usual batches
 constexpr std::size_t kMaxRunBytes = 16 * limits::kMiB;
 constexpr auto kLeaderPause = std::chrono::milliseconds(50);
 constexpr auto kMemoryPause = std::chrono::milliseconds(5);
@@ -92,20 +93,25 @@ io::Flow<Status> RecordScan::refill(Run& run, io::Duration wait) {
   WALRUS_CO_TRY(co_await await_memory(run));
   std::vector<std::size_t> indexes;
   std::vector<Reader::PartitionRead> reads;
+  std::size_t evicted = 0;
   for (std::size_t i = 0; i < ranges_.size(); ++i) {
     const Range& range = ranges_[i];
     if (!run.buffers[i].batches.empty() || range.next >= range.until) continue;
     run.buffers[i].asked = true;
     if (run.bytes >= max_run_bytes() || others_fill_memory(run)) continue;
+    // The bucket is read in blocks. One that is read in part stays in the cache, and keeps the next ones waiting.
+    const metadata::SegmentInfo* const segment = range.partition->segment_at(range.next);
+    const bool is_evicted = segment != nullptr && segment->remote();
+    if (is_evicted && ++evicted > std::max<std::size_t>(max_run_bytes() / kEvictedBytes, 1)) continue;
     indexes.push_back(i);
     reads.push_back({.partition = range.partition->name,
                      .from = range.next,
-                     .max_bytes = std::max(kSliceBytes / ranges_.size(), kMinShareBytes),
+                     .max_bytes = is_evicted ? kEvictedBytes : std::max(kSliceBytes / ranges_.size(), kMinShareBytes),
                      .id = range.partition->id});
   }
   if (reads.empty()) co_return Status();
   if (wait > io::Duration(0)) exchange_.channel.park();
-  const Reader::Bounds bounds{.max_bytes = max_run_bytes(),
+  const Reader::Bounds bounds{.max_bytes = std::max(max_run_bytes(), evicted > 0 ? kEvictedBytes : 0),
                               .max_wait = std::max(wait, io::Duration(0)),
                               .isolation = Isolation::kReadCommitted,
                               .counted_in = exchange_.context.scan_reads.get()};
