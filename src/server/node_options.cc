@@ -98,7 +98,9 @@ backup::Options backup_options(const Config& config, bool is_test_copy) {
           .bytes_per_second = (config.bucket_bytes_per_second + config.shards - 1) / config.shards,
           .cache_bytes = config.bucket_cache_bytes,
           .directory_born_ns = birth_time_ns(config.node_directory()),
-          .only_reads = is_test_copy};
+          .only_reads = is_test_copy,
+          // Each holds an object of 4 MiB.
+          .max_uploads = std::max<std::size_t>(config.memory.unwritten / (4 * limits::kMiB), 1)};
 }
 
 }  // namespace walrus::server

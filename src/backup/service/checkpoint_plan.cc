@@ -96,8 +96,9 @@ std::expected<void, PartitionId> fall_back(metadata::StoredCheckpoint& checkpoin
                                            const metadata::StoredCheckpoint& last_complete) {
   using Range = metadata::StoredCheckpoint::Range;
   const metadata::Snapshot& state = checkpoint.state();
-  if (!torn.empty() && !level_has(state.level(), metadata::Feature::kSharedObjects))
+  if (!torn.empty() && !level_has(state.level(), metadata::Feature::kSharedObjects)) {
     return std::unexpected(*torn.begin());
+  }
   for (const metadata::Snapshot::PartitionAborts& each : state.aborts()) {
     const bool is_tied = std::max(each.settled(), state.budget_since()) >= last_complete.state().version();
     if (is_tied && torn.contains(PartitionId(each.partition()))) return std::unexpected(PartitionId(each.partition()));

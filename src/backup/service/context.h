@@ -25,6 +25,7 @@ struct Options {
   std::size_t cache_bytes = 0;         ///< the size of one shard's download cache
   std::int64_t directory_born_ns = 0;  ///< the birth time of the node's directory; 0: not known
   bool only_reads = false;             ///< the node is a test copy, and tells the cluster that it has no bucket
+  std::size_t max_uploads = SIZE_MAX;  ///< of one shard at a time
 };
 
 /// The counters of one node. Any thread.

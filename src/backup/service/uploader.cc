@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "backup/service/segment_upload.h"
@@ -86,7 +87,7 @@ io::Flow<> Uploader::keep_scanning() {
     if (std::exchange(reported_failure_, !failures_.empty()) || reported_failure_) {
       report_(failures_.empty() ? Status() : fail(failures_.begin()->second.error));
     }
-    for (io::RunningFlow& worker : workers_) {
+    for (io::RunningFlow& worker : std::span(workers_).first(std::min(workers_.size(), context_.options.max_uploads))) {
       if (!worker.in_flight() && !queue_.empty()) worker.start(work(queue_));
     }
     const bool is_gathered = !std::exchange(shared_grows_, false) && !shared_.empty();
