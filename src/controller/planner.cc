@@ -69,8 +69,9 @@ std::vector<metadata::Command> plan_node_states(const metadata::View& view, cons
     const std::optional<metadata::Degradation> judged = liveness.degradation(id, now);
     const bool is_back = node.state == metadata::NodeState::kDown && (judged || id == self);
     metadata::Degradation degradation = knows_degradation ? judged.value_or(node.degradation) : node.degradation;
-    if (degradation == metadata::Degradation::kUnstable && !view.has(metadata::Feature::kUnstableNodes))
+    if (degradation == metadata::Degradation::kUnstable && !view.has(metadata::Feature::kUnstableNodes)) {
       degradation = {};
+    }
     if (up && id != self && liveness.lost(id, now)) {
       commands.push_back(set_state(node, metadata::NodeState::kDown));
     } else if (alive && (up ? degradation != node.degradation : is_back)) {

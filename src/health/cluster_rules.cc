@@ -109,7 +109,8 @@ void check_metadata(const NodeFacts& node, Findings& findings) {
         {cluster.metadata_percent >= kMetadataFullPercent ? kind("metadata_full") : kind("metadata_nearly_full"),
          fmt::format("the metadata takes {} % of its budget, most of it for {}", cluster.metadata_percent,
                      cluster.largest_table),
-         fmt::format("At 100 %, new topics, groups and transactional ids are refused. Delete what is unused, or raise "
+         fmt::format("At 100 %, new topics, groups, producer names and transactional ids are refused. Delete what is "
+                     "unused, or raise "
                      "--memory-bytes or --metadata-bytes{}.",
                      cluster.budget_node == 0
                          ? ""

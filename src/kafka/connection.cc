@@ -50,8 +50,9 @@ std::size_t whole_frame(std::string_view input) { return kLengthBytes + load_big
 std::string why_too_long(std::string_view input, std::size_t max_bytes) {
   if (input.starts_with("\x16\x03")) return "it speaks TLS, and this port has none";
   const std::size_t bytes = whole_frame(input) - kLengthBytes;
-  if (bytes <= max_bytes || bytes > limits::kMaxKafkaFrameBytes)
+  if (bytes <= max_bytes || bytes > limits::kMaxKafkaFrameBytes) {
     return "its request is too long, or not one of Kafka's";
+  }
   return fmt::format("its request has {} bytes, and this node's --memory-bytes allows {}", bytes, max_bytes);
 }
 

@@ -309,8 +309,9 @@ KafkaError request_error(const Context& context, const Caller& caller, const Pro
 }
 
 std::string why_too_large(std::size_t bytes, std::size_t of_topic, std::size_t of_node) {
-  if (bytes > of_topic)
+  if (bytes > of_topic) {
     return fmt::format("the batch has {} bytes; the topic's max.message.bytes is {}", bytes, of_topic);
+  }
   return fmt::format("the batch has {} bytes; this node's --memory-bytes allows {}", bytes, of_node);
 }
 

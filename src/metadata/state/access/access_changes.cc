@@ -109,8 +109,9 @@ Result<AccessPtr> change_acls(const AccessPtr& before, const ChangeRights& comma
   }
   for (const Right& added : command.add()) {
     WALRUS_ASSIGN(Acl acl, read_acl(added));
-    if (level_has(level, Feature::kGrantsToAnonymous) && is_implicit(after, acl))
+    if (level_has(level, Feature::kGrantsToAnonymous) && is_implicit(after, acl)) {
       after->granted_to_anonymous.insert(acl);
+    }
     after->acls.insert(std::move(acl));
   }
   WALRUS_TRY(check_bounds(*after));

@@ -256,10 +256,12 @@ Status raise_level(Draft& draft, const RaiseLevel& command) {
   if (command.level() > draft.known_level) {
     return fail(ErrorCode::kUnsupported, newer_program_needed(command.level(), draft.known_level));
   }
-  if (!draft.has(Feature::kTruncations) && level_has(command.level(), Feature::kTruncations))
+  if (!draft.has(Feature::kTruncations) && level_has(command.level(), Feature::kTruncations)) {
     begin_recording_truncations(draft);
-  if (!draft.has(Feature::kBudget) && level_has(command.level(), Feature::kBudget))
+  }
+  if (!draft.has(Feature::kBudget) && level_has(command.level(), Feature::kBudget)) {
     draft.set_budget_since(draft.version());
+  }
   if (!draft.has(Feature::kProducerSnapshots) && level_has(command.level(), Feature::kProducerSnapshots)) {
     draft.set_producer_snapshots_since(draft.version());
   }
