@@ -10,6 +10,8 @@ constexpr std::size_t kMaxDownloads = 32;
 constexpr std::size_t kMaxDownloadWaiters = 65'536;
 constexpr std::size_t kEntryOverheadBytes = 512;
 constexpr auto kUnusedTime = std::chrono::seconds(2);
+/// Otherwise a small cache would serve a long queue at only a few extents in kUnusedTime.
+constexpr io::Duration kUnusedTimeWhenStarved = std::chrono::milliseconds(200);
 constexpr auto kFailureTime = std::chrono::seconds(1);
 constexpr auto kQueuePoll = std::chrono::milliseconds(10);
 constexpr auto kWarningInterval = std::chrono::seconds(10);
@@ -64,6 +66,7 @@ void DownloadCache::release(const Extent& extent) {
 DownloadCache::Position DownloadCache::add(const Extent& extent) {
   const auto entry = queued_.emplace(queued_.end(), extent);
   entry->list = &queued_;
+  entry->used = context_.loop.now();
   return entries_[{extent.key, extent.position}] = entry;
 }
 
@@ -80,8 +83,11 @@ void DownloadCache::erase(Position entry) {
 }
 
 bool DownloadCache::make_space(std::size_t bytes, std::size_t bound, bool for_reader) {
-  const auto has_unused = [this](const std::list<Entry>& list) {
-    return !list.empty() && context_.loop.now() >= list.front().used + kUnusedTime;
+  const io::TimePoint now = context_.loop.now();
+  const bool is_starved = for_reader && now >= queued_.front().used + 2 * kUnusedTime;
+  const auto has_unused = [&](const std::list<Entry>& list) {
+    return !list.empty() &&
+           now >= list.front().used + (is_starved ? kUnusedTimeWhenStarved : io::Duration(kUnusedTime));
   };
   while (bytes_ + bytes > bound) {
     if (!released_.empty()) {
