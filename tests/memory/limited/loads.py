@@ -31,8 +31,8 @@ TOPICS: dict[str, tuple[int, dict[str, str]]] = {
 # For a soak, whose records would fill the disk. The topics "light" and "searched" keep theirs.
 SHORT_RETENTION = {"retention.ms": "60000", "segment.ms": "60000"}
 SHORT_LIVED = ("small", "large", "transient", "recompressed")
-SOAK_PAUSE_SECONDS = 15
-SOAK_SLOWDOWN = 4
+SOAK_PAUSE_SECONDS = 30
+SOAK_SLOWDOWN = 10
 
 
 def log_lines() -> bytes:
@@ -115,7 +115,7 @@ class Loads:
             link.writer.write(frame * depth)
             while topic.note(await link.receive()):
                 self.done[topic.name] += 1
-                await asyncio.sleep(0.05 if depth == 1 else SOAK_PAUSE_SECONDS * self.is_soak)
+                await (self.pause(0.05) if depth == 1 else asyncio.sleep(SOAK_PAUSE_SECONDS * self.is_soak))
                 link.writer.write(frame)
 
     async def fetch_of_start(self, topic: str, host: int, led: list[int]) -> bytes:
@@ -165,7 +165,7 @@ class Loads:
                 response = await link.ask("ConsumerGroupHeartbeat", 1, request | ({} if epochs[member] else joins))
                 epochs[member] = 0 if response["ErrorCode"] else response["MemberEpoch"]
                 self.done["groups"] += not response["ErrorCode"]
-                await asyncio.sleep(1 if response["ErrorCode"] else 0.005)
+                await self.pause(1 if response["ErrorCode"] else 0.005)
 
     async def list_topics(self, number: int) -> None:
         async with self.clients.connect(number % NODES + 1) as link:
@@ -205,7 +205,7 @@ class Loads:
                 return json.load(response)
 
         self.count("searches", "records" in await asyncio.to_thread(ask))
-        await asyncio.sleep(5)
+        await self.pause(5)
 
     async def add_partitions(self, _: int) -> None:
         """Until the cluster refuses them, or has 10,000. Each gets a record."""

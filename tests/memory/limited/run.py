@@ -104,10 +104,10 @@ class Watch:
                 self.fullest = max(self.fullest, memory, key=lambda each: each["heap_bytes"])
                 self.pools |= collections.Counter({pool["name"]: pool["used_bytes"] for pool in memory["pools"]})
 
-    async def keep_sampling(self) -> None:
+    async def keep_sampling(self, interval: float) -> None:
         while True:
             await asyncio.to_thread(self.sample)
-            await asyncio.sleep(0.2)
+            await asyncio.sleep(interval)
 
     def check_growth(self) -> list[str]:
         """The first fifth of the time fills the pools."""
@@ -129,7 +129,7 @@ async def apply_loads(cluster: LimitedCluster, chosen: argparse.Namespace, watch
     await loads.prepare()
     names = chosen.load or list(loads.all())
     tasks = [asyncio.create_task(keep_trying(functools.partial(loads.clients.follow_leaders, list(TOPICS), 1))),
-             asyncio.create_task(watch.keep_sampling()), *loads.start(names)]
+             asyncio.create_task(watch.keep_sampling(2 if chosen.soak else 0.2)), *loads.start(names)]
     phases = {"all nodes": lambda: None, f"node {KILLED} is killed": functools.partial(cluster.kill, KILLED),
               "it returns with an empty disk": functools.partial(cluster.start_empty, KILLED)}
     faults = []
@@ -193,7 +193,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--directory", dest="build", type=lambda text: pathlib.Path(text).resolve(), required=True, help=argparse.SUPPRESS)
     parser.add_argument("--programs", nargs="+", type=os.path.abspath, required=True, help=argparse.SUPPRESS)
     if parser.parse_args().soak:
-        parser.set_defaults(mebibytes=[256], seconds=120, rounds=10, volume_bytes=0)
+        parser.set_defaults(mebibytes=[256], seconds=120, rounds=30, no_faults=True, volume_bytes=0)
     chosen = parser.parse_args()
     chosen.programs = {os.path.basename(path): path for path in chosen.programs}
     chosen.walrusd, chosen.walrus_cli, chosen.tls = chosen.programs["walrusd"], chosen.programs["walrus-cli"], True
