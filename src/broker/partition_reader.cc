@@ -171,8 +171,9 @@ void PartitionReader::complete(const ReadPtr& read) {
   read->shards.clear();  // this expires their waiters
   for (Result<Part>& part : read->parts) {
     const bool is_unreported = !part && part.error().code == ErrorCode::kNotLeader && part.error().detail.empty();
-    if (is_unreported)
+    if (is_unreported) {
       part.error().detail = "the records did not come in time: their node, disk or bucket is busy or down";
+    }
   }
   if (!read->reader.expired()) std::exchange(read->done, {})(std::move(read->parts));
 }

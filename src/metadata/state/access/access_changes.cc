@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "metadata/state/feature_level.h"
 
 namespace walrus::metadata {
 namespace {

@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "metadata/state/feature_level.h"
+
 namespace walrus::metadata {
 
 enum class Degradation : std::uint8_t {
