@@ -94,6 +94,11 @@ constexpr std::size_t max_cleaning_passes(const MemoryAmounts& memory) {
   return std::clamp<std::size_t>(memory.decompressed / (4 * limits::kMiB), 1, limits::kPassesInFlight);
 }
 
+/// Of a shard, at a time. Each upload holds an object of 4 MiB.
+constexpr std::size_t max_uploads(const MemoryAmounts& memory) {
+  return std::max<std::size_t>(memory.unwritten / (4 * limits::kMiB), 1);
+}
+
 /// Snapshots and checkpoints need copies of the metadata, so its pool is this many times its budget.
 inline constexpr std::size_t kMemoryPerMetadataByte = 3;
 

@@ -99,8 +99,7 @@ backup::Options backup_options(const Config& config, bool is_test_copy) {
           .cache_bytes = config.bucket_cache_bytes,
           .directory_born_ns = birth_time_ns(config.node_directory()),
           .only_reads = is_test_copy,
-          // Each holds an object of 4 MiB.
-          .max_uploads = std::max<std::size_t>(config.memory.unwritten / (4 * limits::kMiB), 1)};
+          .max_uploads = max_uploads(config.memory)};
 }
 
 }  // namespace walrus::server
