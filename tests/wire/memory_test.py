@@ -27,6 +27,16 @@ def get(node, path):
         return page.read().decode()
 
 
+def search(node, topic, **query):
+    """Yields all pages."""
+    while True:
+        page = json.loads(get(node, f"/v1/topics/{topic}/records?" + urllib.parse.urlencode(query)))
+        yield page
+        if not page["more"]:
+            return
+        query["from"] = page["cursor"]
+
+
 def write_to_all(port, topic, partitions, records):
     return write_to(port, topic, range(partitions), records)
 
@@ -96,24 +106,13 @@ class Memory(NodeCase):
         lines = [b"%s %d " % (b"warn" if number % 500 == 7 else b"info", number) * 100 for number in range(1000)]
         self.assertEqual(write_to_all(port, "logs", 100, batch(lines, codec=GZIP)), {0})
         self.assertEqual(len(json.loads(get(node, "/v1/topics/logs/records?max=10"))["records"]), 10)
-        found, query = [], {"contains": "warn", "max": 1000}
-        while True:
-            page = json.loads(get(node, "/v1/topics/logs/records?" + urllib.parse.urlencode(query)))
-            found += [(each["partition"], each["offset"]) for each in page["records"]]
-            query["from"] = page["cursor"]
-            if not page["more"]:
-                break
+        pages = search(node, "logs", contains="warn", max=1000)
+        found = [(each["partition"], each["offset"]) for page in pages for each in page["records"]]
         self.assertEqual(sorted(found), [(partition, offset) for partition in range(100) for offset in (7, 507)])
 
     def search_all(self, node, topic):
         """The number of records that a search without a match has looked at."""
-        scanned, query = 0, {"contains": "absent"}
-        while True:
-            page = json.loads(get(node, f"/v1/topics/{topic}/records?" + urllib.parse.urlencode(query)))
-            scanned += page["scanned"]
-            query["from"] = page["cursor"]
-            if not page["more"]:
-                return scanned
+        return sum(page["scanned"] for page in search(node, topic, contains="absent"))
 
     def test_a_search_does_not_refuse_itself_for_the_batches_that_it_holds(self):
         node = self.start("--memory-bytes", "256MiB", "--shards", "1")
