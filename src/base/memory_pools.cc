@@ -30,6 +30,7 @@ constexpr auto kAmounts = std::to_array<AmountRow>({
     {&MemoryAmounts::read_cache, memory_pool("caches")},
     {&MemoryAmounts::state_texts, memory_pool("caches")},
     {&MemoryAmounts::cursor_caches, memory_pool("caches"), Scope::kNode},
+    {&MemoryAmounts::indexes, memory_pool("indexes")},
     {&MemoryAmounts::decompressed, memory_pool("compression")},
     {&MemoryAmounts::recompressed, memory_pool("compression")},
     {&MemoryAmounts::group_members, memory_pool("groups")},

@@ -27,6 +27,7 @@ struct MemoryAmounts {
   std::size_t unsent_batches = 0;
   std::size_t follower_windows = 0;
   std::size_t read_cache = 0;
+  std::size_t indexes = 0;      ///< of segments
   std::size_t state_texts = 0;  ///< cached replies to STATE
   std::size_t decompressed = 0;
   std::size_t recompressed = 0;  ///< by how much batches have grown for their topic's compression.type
@@ -61,6 +62,7 @@ inline constexpr MemoryAmounts kLargestMemory{.large_frames = 256 * limits::kMiB
                                               .unsent_batches = 32 * limits::kMiB,
                                               .follower_windows = 48 * limits::kMiB,
                                               .read_cache = 32 * limits::kMiB,
+                                              .indexes = 512 * limits::kMiB,
                                               .state_texts = 32 * limits::kMiB,
                                               .decompressed = 64 * limits::kMiB,
                                               .recompressed = 64 * limits::kMiB,
@@ -110,17 +112,18 @@ struct MemoryPool {
 };
 inline constexpr auto kMemoryPools = std::to_array<MemoryPool>({{"requests", 5},
                                                                 {"writes", 6},
-                                                                {"responses", 9},
+                                                                {"responses", 8},
                                                                 {"storage", 9},
                                                                 {"replication", 4},
                                                                 {"caches", 3},
+                                                                {"indexes", 2},
                                                                 {"compression", 3},
                                                                 {"groups", 3, 35},  // one client gets less than half
                                                                 {"producers", 4, 80},
                                                                 {"fetches", 3},
                                                                 {"mirrors", 1},
                                                                 {"bucket", 2},
-                                                                {"sockets", 11},
+                                                                {"sockets", 10},
                                                                 {"connections", 14, 80},
                                                                 {"metadata", 17},
                                                                 {"compaction", 3},

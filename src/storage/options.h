@@ -59,6 +59,7 @@ struct EngineOptions {
   std::size_t max_read_buffer_bytes = kLargestMemory.disk_reads;
   std::size_t read_cache_bytes = 0;  ///< 0: all reads go through the page cache, as in an embedded store
   std::size_t index_interval_bytes = limits::kIndexIntervalBytes;
+  std::size_t max_index_bytes = kLargestMemory.indexes;  ///< in memory
   std::size_t min_synced_together = limits::kMinSyncedTogether;
   std::size_t open_segment_files = limits::kOpenSegmentFiles;
   /// About how many segment files may be open at a time. A segment keeps its file open from a write to the next sync;

@@ -50,7 +50,8 @@ Result<std::string> IndexMending::mend_complete(const SegmentIndex& rebuilt) {
   WALRUS_TRY(file->write(0, whole));
   WALRUS_TRY(file->sync());
   (void)segment_.index_.decode(whole);
-  segment_.index_loaded_ = true;
+  segment_.index_loaded_ = segment_.index_complete_ = true;
+  segment_.note_index();
   segment_.content_id_ = context.read_cache.new_content_id();  // chunks end at other entries now
   return damage.empty() ? damage : segment_.index_path_ + ": " + damage;
 }

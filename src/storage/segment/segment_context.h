@@ -14,6 +14,7 @@
 #include "storage/promises/shard_promises.h"
 #include "storage/segment.h"
 #include "storage/segment/file_cache.h"
+#include "storage/segment/index_cache.h"
 #include "storage/segment/read_budget.h"
 #include "storage/segment/read_cache.h"
 #include "storage/segment/segment_write.h"
@@ -35,13 +36,16 @@ struct SegmentContext {
   ReadBudget read_buffers{options.max_read_buffer_bytes};
   ReadBudget read_files{std::max(options.max_segment_files / 8, kMinReadFiles)};
   ReadCache read_cache{loop, options.read_cache_bytes};
+  IndexCache indexes{options.max_index_bytes};
   Status takes_appends = {};           ///< ShardStore::refuse_appends()
   AppendObserver* observer = nullptr;  ///< ShardStore::observe_appends()
   bool gone = false;
 
   MemoryAmounts memory() const {
-    return {
-        .disk_reads = read_buffers.in_use(), .unwritten = buffers->memory_bytes(), .read_cache = read_cache.bytes()};
+    return {.disk_reads = read_buffers.in_use(),
+            .unwritten = buffers->memory_bytes(),
+            .read_cache = read_cache.bytes(),
+            .indexes = indexes.bytes()};
   }
   /// Also drops the reads that wait, which hold this context.
   void close() {

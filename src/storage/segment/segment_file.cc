@@ -40,6 +40,7 @@ Result<SegmentFile::Found> SegmentFile::open() {
   WALRUS_ASSIGN(const bool marked, context_->disk.exists(suspect));
   if (marked) found.damage = context_->disk.read_file(suspect).value_or(suspect + " marks it as damaged");
   written_ = synced_ = found.end;
+  note_index();
   return found;
 }
 
@@ -70,7 +71,7 @@ Result<SegmentFile::Found> SegmentFile::examine(io::File& data_file, std::uint64
   const IndexEntry last = index_.last_before(size);
   WALRUS_ASSIGN(ScanEnd scan, scan_batches(data_file, {last.offset, last.position}, size,
                                            [this](const BatchHeader& batch, std::uint64_t position) {
-                                             index_.note(batch, position);
+                                             index_.note(batch, position, context_->indexes.spacing());
                                            }));
   Found found{.end = scan.end, .hash = index_.hash()};
   if (scan.end.position > 0) found.times = TimeRange{first_ms, index_.max_timestamp_ms()};
@@ -111,6 +112,7 @@ Result<std::optional<IndexFooter>> SegmentFile::read_footer(std::uint64_t data_s
   const auto footer = read == kItem ? SegmentIndex(index_).decode(bytes) : std::nullopt;
   if (!footer || footer->bytes != data_size) return std::nullopt;
   index_loaded_ = false;
+  index_complete_ = true;
   return footer;
 }
 
@@ -147,9 +149,15 @@ void SegmentFile::save_index(io::Done done) {
 
 void SegmentFile::complete(io::Done done) {
   WALRUS_ASSERT(synced_.position == written_.position && index_loaded_);
+  auto on_written = [this, content = content_id_, end = written_.position,
+                     done = std::move(done)](Status status) mutable {
+    index_complete_ = status && content == content_id_ && end == written_.position;
+    note_index();
+    done(std::move(status));
+  };
   write_index(index_.entries().size(),
               index_.encode_footer({written_.offset, written_.position, index_.max_timestamp_ms(), index_.hash()}),
-              std::move(done));
+              std::move(on_written));
 }
 
 /// Adds to the index file the entries that it lacks, up to number `to`, and the footer of a sealed segment. With a
@@ -192,7 +200,11 @@ void SegmentFile::write_index(std::size_t to, const std::string& footer, io::Don
 }
 
 void SegmentFile::read(io::DiskClass disk_class, Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) {
-  if (index_loaded_) return CachedRead::start(shared_from_this(), disk_class, from, limit, max_bytes, std::move(done));
+  note_index();
+  // A reader that continues needs no index. Many such readers would take turns to load theirs.
+  const bool continues = !index_loaded_ && from > base_ && locate(from).offset == from;
+  if (index_loaded_ || continues)
+    return CachedRead::start(shared_from_this(), disk_class, from, limit, max_bytes, std::move(done));
   load_index(disk_class,
              [self = shared_from_this(), disk_class, from, limit, max_bytes, done = std::move(done)]() mutable {
                CachedRead::start(self, disk_class, from, limit, max_bytes, std::move(done));
@@ -221,6 +233,7 @@ void SegmentFile::load_index(io::DiskClass disk_class, io::Task then) {
                          if (self->context_->gone) return;
                          if (read && !std::exchange(self->index_loaded_, true)) {
                            (void)self->index_.decode(bytes->substr(0, *read));
+                           self->note_index();
                          }
                          then();
                        });
@@ -232,7 +245,24 @@ Status SegmentFile::load_index_now() {
   if (!bytes && bytes.error().code != ErrorCode::kCorrupt) return fail(bytes.error());
   (void)index_.decode(bytes.value_or(""));
   index_loaded_ = true;
+  note_index();
   return {};
+}
+
+/// Keeps the index in memory, since the segment is about to change.
+Status SegmentFile::continue_index() {
+  index_complete_ = false;
+  note_index();
+  return load_index_now();
+}
+
+/// Each read and write in flight holds this object. Afterwards the index is as after open().
+bool SegmentFile::try_drop_index() {
+  if (weak_from_this().use_count() > 1) return false;
+  index_ = SegmentIndex(key_, base_, context_->options.index_interval_bytes);
+  index_loaded_ = false;
+  index_saved_ = 0;
+  return true;
 }
 
 OffsetPosition SegmentFile::locate(Offset offset) const {
@@ -246,6 +276,9 @@ Status SegmentFile::remove() {
   context_->lengths.lower(key_, 0);
   dirty_.reset();
   writer_.close();
+  index_ = SegmentIndex(key_, base_, context_->options.index_interval_bytes);  // the flusher may hold this object long
+  index_saved_ = 0;
+  note_index();
   Status result;
   for (const std::string& path : {data_path_, index_path_, layout::segment_suspect(context_->directory, key_)}) {
     context_->files.forget(path);

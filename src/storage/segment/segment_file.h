@@ -22,6 +22,7 @@
 #include "io/file.h"
 #include "storage/segment.h"
 #include "storage/segment/file_cache.h"
+#include "storage/segment/index_cache.h"
 #include "storage/segment/page_writer.h"
 #include "storage/segment/read_ends.h"
 #include "storage/segment/segment_context.h"
@@ -38,7 +39,7 @@ struct SegmentEnd {
   std::int64_t latest_ms = INT64_MIN;
 };
 
-class SegmentFile : public std::enable_shared_from_this<SegmentFile> {
+class SegmentFile final : public std::enable_shared_from_this<SegmentFile>, private IndexCache::Member {
  public:
   struct Found {
     OffsetPosition end;
@@ -49,6 +50,7 @@ class SegmentFile : public std::enable_shared_from_this<SegmentFile> {
   };
 
   SegmentFile(std::shared_ptr<SegmentContext> context, SegmentKey key, Offset base);
+  ~SegmentFile() { context_->indexes.note(*this, 0, false); }
 
   /// Blocking. Reads the index and checks the batches after its last entry. kCorrupt when the file does not begin with
   /// a batch, or begins with another offset than the segment.
@@ -122,6 +124,9 @@ class SegmentFile : public std::enable_shared_from_this<SegmentFile> {
   void write_index(std::size_t to, const std::string& footer, io::Done done);
   void load_index(io::DiskClass disk_class, io::Task then);
   Status load_index_now();
+  Status continue_index();
+  void note_index() { context_->indexes.note(*this, index_.memory_bytes(), index_complete_); }
+  bool try_drop_index() override;
   Status cut_files(OffsetPosition to);
   OffsetPosition locate(Offset offset) const;
 
@@ -143,6 +148,7 @@ class SegmentFile : public std::enable_shared_from_this<SegmentFile> {
 
   SegmentIndex index_;
   bool index_loaded_ = true;     // false for a sealed segment until a read needs the index
+  bool index_complete_ = false;  // the index file has all entries, and its footer
   std::size_t index_saved_ = 0;  // entries that the index file has; 0: the file is written anew
   ReadEnds read_ends_;
 };

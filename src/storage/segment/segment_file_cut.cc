@@ -30,6 +30,10 @@ Result<SegmentEnd> SegmentFile::find_end(Offset end) {
 Status SegmentFile::cut(OffsetPosition to) {
   WALRUS_ASSERT(!appending_);
   if (failure_) return fail(*failure_);
+  if (Status loaded = continue_index(); !loaded) {
+    failure_ = loaded.error();
+    return loaded;
+  }
   if (to.position >= written_.position) {
     cut_unsynced_ |= dirty_ != nullptr;  // a write that found no space may have been cut off here, which needs a sync
     return {};
@@ -42,7 +46,6 @@ Status SegmentFile::cut(OffsetPosition to) {
 /// The index file is deleted first: no entry may outlive the batch that it points to.
 Status SegmentFile::cut_files(OffsetPosition to) {
   context_->lengths.lower(key_, to.position);
-  WALRUS_TRY(load_index_now());
   context_->files.forget(index_path_);
   if (const Status removed = context_->disk.remove(index_path_); removed) {
     context_->files.needs_sync(layout::topic_directory(context_->directory, key_.partition));

@@ -50,12 +50,15 @@ void SegmentFile::append(std::vector<SharedBytes> batches, bool is_run, io::Done
 void SegmentFile::finish_append(const std::vector<SharedBytes>& batches, Status status, io::Done done) {
   appending_ = false;
   if (status) {
+    if (index_complete_) (void)continue_index();  // without it, reads walk from the last entry in the file
+    const std::size_t spacing = context_->indexes.spacing();
     for (const SharedBytes& batch : batches) {
       const auto header = parse_batch_header(batch.view());
       WALRUS_ASSERT(header && header->base_offset == written_.offset);
-      if (index_loaded_) index_.note(*header, written_.position);
+      if (index_loaded_) index_.note(*header, written_.position, spacing);
       written_ = {header->end_offset(), written_.position + header->size};
     }
+    note_index();
   } else if (status.error().code != ErrorCode::kDiskFull && status.error().code != ErrorCode::kOverloaded) {
     failure_ = status.error();
   } else if (!dirty_) {  // the segment was removed meanwhile

@@ -30,9 +30,11 @@ std::uint32_t item_crc(SegmentKey key, Offset base, std::string_view item) {
 SegmentIndex::SegmentIndex(SegmentKey key, Offset base, std::size_t interval_bytes)
     : key_(key), base_(base), interval_bytes_(interval_bytes) {}
 
-void SegmentIndex::note(const BatchHeader& batch, std::uint64_t position) {
+void SegmentIndex::note(const BatchHeader& batch, std::uint64_t position, std::size_t spacing) {
   const std::uint64_t last = entries_.empty() ? 0 : entries_.back().position;
-  if (position >= last + interval_bytes_) entries_.push_back({batch.base_offset, position, max_timestamp_ms_, hash_});
+  if (position >= last + spacing * interval_bytes_) {
+    entries_.push_back({batch.base_offset, position, max_timestamp_ms_, hash_});
+  }
   max_timestamp_ms_ = std::max(max_timestamp_ms_, batch.max_timestamp_ms);
   hash_ = extend_hash(hash_, batch);
 }
@@ -124,6 +126,7 @@ std::optional<IndexFooter> SegmentIndex::decode(std::string_view bytes) {
   entries_.clear();
   go_back_to_last_entry();
   if (!bytes.starts_with(encode_header())) return std::nullopt;
+  entries_.reserve(bytes.size() / kItemBytes - 1);
   for (bytes.remove_prefix(kItemBytes); bytes.size() >= kItemBytes; bytes.remove_prefix(kItemBytes)) {
     const std::string_view item = bytes.substr(0, kItemBytes);
     const auto kind = load_little<std::uint32_t>(item.data() + kItemKindAt);

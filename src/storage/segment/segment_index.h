@@ -3,7 +3,8 @@
 // Entries name synced batches only. The index is a shortcut: missing and damaged entries are found again by walking the
 // batches.
 //
-// A lookup returns the last entry at or before what is asked for. The walk from there is about one interval at most.
+// A lookup returns the last entry at or before what is asked for. The walk from there is about one interval at most,
+// unless memory was short when the entries were made (index_cache.h).
 // Pure; one thread.
 #pragma once
 
@@ -45,8 +46,8 @@ class SegmentIndex {
  public:
   SegmentIndex(SegmentKey key, Offset base, std::size_t interval_bytes);
 
-  /// Adds a batch at the end.
-  void note(const BatchHeader& batch, std::uint64_t position);
+  /// Adds a batch at the end. It gets an entry if the last one is `spacing` intervals away.
+  void note(const BatchHeader& batch, std::uint64_t position, std::size_t spacing = 1);
 
   IndexEntry find(Offset offset) const;
   /// Where to start looking for the first record at this time or later.
@@ -62,6 +63,7 @@ class SegmentIndex {
   /// Drops the entries from this position on.
   void cut(std::uint64_t position);
 
+  std::size_t memory_bytes() const { return entries_.capacity() * sizeof(IndexEntry); }
   const std::vector<IndexEntry>& entries() const { return entries_; }
   /// The latest timestamp and the hash of all batches so far.
   std::int64_t max_timestamp_ms() const { return max_timestamp_ms_; }

@@ -102,7 +102,8 @@ void SegmentRead::on_piece(const Result<SharedBytes>& read, std::size_t wanted) 
     if (*step == Step::kDone) break;
     if (*step == Step::kNeedMore) {
       if (!batches_.empty()) break;
-      return read_piece(std::max(needed_, max_bytes_));
+      const std::size_t walk = location_.offset < from_ ? segment_->context_->options.index_interval_bytes : 0;
+      return read_piece(std::max({needed_, max_bytes_, walk}));
     }
     at += static_cast<std::size_t>(location_.position - before);
   }

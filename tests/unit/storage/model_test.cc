@@ -12,6 +12,7 @@ class ModelRun {
     store_.engine.wal_writes_in_flight = 1 + random_.below(4);
     if (seed % 2 == 0) store_.engine.wal_bypass_bytes = 100 + random_.below(1500);
     store_.engine.open_segment_files = 2 + random_.below(4);
+    if (seed % 3 == 0) store_.engine.max_index_bytes = 256;
   }
 
   void run(std::size_t steps) {
