@@ -51,6 +51,23 @@ std::optional<Offset> trim_before(const metadata::View& view, const metadata::Pa
   return before;
 }
 
+/// Failovers leave empty segments in an idle partition, and no later records would ever take them along.
+bool begins_with_old_empty_segment(const metadata::View& view, const metadata::PartitionInfo& partition,
+                                   const PassedTime& time) {
+  const metadata::SegmentInfo& first = partition.segments.front();
+  const std::uint64_t retention_ms = partition.topic->options.retention_ms;
+  if (retention_ms == 0 || !first.sealed() || first.end != first.base || !partition.topic->mirror.empty()) return false;
+  return view.transaction_floor(partition) != first.id &&
+         time.ms_since(partition.after(first).opened().value()) > retention_ms;
+}
+
+metadata::Command trim_command(const metadata::PartitionInfo& partition, Offset before) {
+  metadata::Command command;
+  command.mutable_trim_topic()->set_topic_id(partition.id.value());
+  command.mutable_trim_topic()->set_before(before.value());
+  return command;
+}
+
 }  // namespace
 
 std::optional<metadata::Command> plan_trim(const metadata::View& view, const metadata::PartitionInfo& partition,
@@ -59,11 +76,9 @@ std::optional<metadata::Command> plan_trim(const metadata::View& view, const met
   const metadata::SegmentInfo& first = partition.segments.front();
   const bool left_over = first.sealed() && first.base < partition.first_kept && first.end <= partition.first_kept;
   const auto before = left_over ? partition.first_kept : trim_before(view, partition, time);
-  if (!before || view.stable_base(partition) <= first.base) return std::nullopt;
-  metadata::Command command;
-  command.mutable_trim_topic()->set_topic_id(partition.id.value());
-  command.mutable_trim_topic()->set_before(before->value());
-  return command;
+  if (before && view.stable_base(partition) > first.base) return trim_command(partition, *before);
+  if (begins_with_old_empty_segment(view, partition, time)) return trim_command(partition, first.end);
+  return std::nullopt;
 }
 
 std::optional<FutureSegment> find_future(const metadata::PartitionInfo& partition, std::int64_t now_ms) {

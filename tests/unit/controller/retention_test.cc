@@ -17,7 +17,7 @@ constexpr std::int64_t kNow = 1'000'000;
 /// after them. The latest record of segment i has the time `first_ms` + i * 100.
 class RetentionTest : public testing::Test {
  protected:
-  void make(metadata::TopicSettings settings, int segments, std::int64_t first_ms) {
+  void make(metadata::TopicSettings settings, int segments, std::int64_t first_ms, std::uint64_t records = 10) {
     cluster_.add_node(NodeId(1));
     metadata::Command create;
     create.mutable_create_topic()->set_name("t");
@@ -29,8 +29,8 @@ class RetentionTest : public testing::Test {
       seal.set_topic_id(topic()->id.value());
       seal.set_segment_id(topic()->last().id.value());
       seal.set_epoch(topic()->last().epoch.value());
-      seal.set_end(topic()->last().base.value() + 10);
-      seal.set_bytes(1000);
+      seal.set_end(topic()->last().base.value() + records);
+      seal.set_bytes(100 * records);
       seal.set_latest_ms(first_ms == 0 ? 0 : first_ms + i * 100);
       seal.add_holders(topic()->last().leader.value());
       ASSERT_TRUE(cluster_.apply(roll).status);
@@ -91,6 +91,16 @@ TEST_F(RetentionTest, RecordsFromTheFutureHoldNothingAndRecordsFromThePastDelete
   EXPECT_EQ(left(), 3u);
   pass(300ms);
   EXPECT_EQ(left(), 1u);
+}
+
+TEST_F(RetentionTest, TheEmptySegmentsOfAnIdlePartitionGoByTime) {
+  metadata::TopicSettings settings;
+  settings.set_retention_ms(1000);
+  make(settings, 3, 0, 0);
+  make(settings, 1, kNow);
+  EXPECT_EQ(left(), 5u);
+  pass(700ms);
+  EXPECT_EQ(left(), 2u);
 }
 
 TEST_F(RetentionTest, TheSystemClockDeletesNothing) {
