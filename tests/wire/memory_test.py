@@ -166,6 +166,68 @@ class Memory(NodeCase):
         self.assertEqual(write_to_all(port, "t", 100, batch([b"x" * 1000] * 1000, codec=GZIP)), {0})
         self.assertEqual(len(json.loads(get(node, "/v1/topics/t/records?from=-2"))["records"]), 2)
 
+    def start_with_bucket(self):
+        (self.folder / "bucket").mkdir()
+        return self.start("--memory-bytes", "128MiB", "--shards", "1", "--bucket", self.folder / "bucket")
+
+    def test_pipelined_large_requests_stay_within_their_pool(self):
+        node = self.start("--memory-bytes", "128MiB", "--shards", "1")
+        self.cli(node, "topic", "create", "t", "max.message.bytes=16000000")
+        records = batch([b"x" * 5_000_000])
+
+        def write(port):
+            for _ in range(2):
+                port.begin_produce("t", records)
+            return [port.end_produce()[0] for _ in range(2)]
+
+        with concurrent.futures.ThreadPoolExecutor(30) as pool:
+            self.assertEqual(list(pool.map(write, [self.kafka(node) for _ in range(30)])), [[0, 0]] * 30)
+        self.assert_peak_below(node, 128)
+
+    def test_uploads_of_many_partitions_take_turns(self):
+        node = self.start_with_bucket()
+        self.cli(node, "topic", "create", "t", "partitions=24", "max.message.bytes=16000000")
+        port = self.kafka(node)
+        for partition in range(24):
+            self.assertEqual(write_to(port, "t", [partition], batch([b"x" * 8_000_000])), {0})
+        self.cli(node, "bucket", "checkpoint")
+        self.assert_peak_below(node, 110)
+
+    def test_a_search_of_many_evicted_partitions_ends(self):
+        node = self.start_with_bucket()
+        self.cli(node, "topic", "create", "t", "partitions=40", "segment.ms=1000", "local.retention.ms=0")
+        port = self.kafka(node)
+        for _ in range(9):
+            self.assertEqual(write_to_all(port, "t", 40, batch([b"x" * 1000] * 100)), {0})
+
+        def are_evicted():
+            self.cli(node, "bucket", "checkpoint")
+            return not list(self.folder.glob("**/node_1/topics/*/*.log"))
+
+        until(are_evicted, "only the bucket has the records")
+        self.assertEqual(self.search_all(node, "t"), 9 * 40 * 100)
+
+    def test_a_mirror_of_large_batches_starts_within_the_memory(self):
+        source, flags = self.start(number=11), ("--memory-bytes", "128MiB", "--shards", "1")
+        self.cli(source, "topic", "create", "t", "partitions=16", "max.message.bytes=16000000")
+        port = self.kafka(source)
+        for partition in range(16):
+            self.assertEqual(write_to(port, "t", [partition], batch([b"x" * 8_000_000])), {0})
+        node = self.start(*flags)
+        self.cli(node, "mirror", "add", "old", "--source", f"127.0.0.1:{source.kafka_port}", "--topics", "t", "--refresh-ms", "200")
+
+        def has_copied():
+            has_all = [each["partitions"] for each in node.metrics().get("mirrors", [])] == [16]
+            return has_all and "copying; lag 0 records" in self.try_cli(node, "status").stdout
+
+        until(has_copied, "all is copied")
+        node.process.terminate()
+        self.await_exit(node, 0)
+        self.await_log(self.launch(node, *flags), "Kafka clients can connect")
+        self.assertEqual(write_to_all(port, "t", 16, batch([b"x"])), {0})
+        until(lambda: self.kafka(node).offset("t", -1) == 2 and has_copied(), "the mirror goes on")
+        self.assert_peak_below(node, 110)
+
     def search_patiently(self, node, topic):
         def attempt():
             try:
