@@ -19,6 +19,8 @@ namespace {
 constexpr std::uint64_t kPartitionCost = 640;
 /// The memory of a partition's leader or replica. No snapshot copies it, so it costs only a part of that.
 constexpr std::uint64_t kRunningPartitionBytes = 9'000;
+/// The same for the replica of a sealed segment that is not evicted, without its index.
+constexpr std::uint64_t kRunningSegmentBytes = 2'700;
 constexpr std::uint64_t kTopicCost = 384;
 constexpr std::uint64_t kDeletedPartitionCost = 320;
 constexpr std::uint64_t kCursorCost = 128;
@@ -41,6 +43,13 @@ std::uint64_t cost_of_configs(const auto& configs) {
 std::uint64_t running_partition_cost(const View& view) {
   return view.has(Feature::kPartitionMemory) ? kRunningPartitionBytes / kMemoryPerMetadataByte : 0;
 }
+
+std::uint64_t running_segment_cost(const View& view) {
+  return view.has(Feature::kSegmentMemory) ? kRunningSegmentBytes / kMemoryPerMetadataByte : 0;
+}
+
+/// The last segment of a partition is a part of kRunningPartitionBytes.
+std::uint64_t running_segments(const View& view) { return view.local_segment_count() - view.partition_count(); }
 
 }  // namespace
 
@@ -85,6 +94,7 @@ Usage usage_of(const View& view) {
   Usage usage = view.counted_usage();
   usage.replace(Table::kPartitions, {}, {0, kDeletedPartitionCost * view.deleted_partitions().size()});
   usage.replace(Table::kPartitions, {}, {0, running_partition_cost(view) * view.partition_count()});
+  usage.replace(Table::kSegments, {}, {0, running_segment_cost(view) * running_segments(view)});
   usage.replace(Table::kTransactionalIds, {}, {0, kTransactionEntryCost * view.transactions().entries});
   if (const AccessPtr& access = view.access()) {
     usage.replace(Table::kUsersAndAcls, {},
@@ -95,7 +105,8 @@ Usage usage_of(const View& view) {
 }
 
 std::uint64_t memory_of(const View& view) {
-  return usage_of(view).bytes() + (kRunningPartitionBytes - running_partition_cost(view)) * view.partition_count();
+  return usage_of(view).bytes() + (kRunningPartitionBytes - running_partition_cost(view)) * view.partition_count() +
+         (kRunningSegmentBytes - running_segment_cost(view)) * running_segments(view);
 }
 
 std::uint64_t budget_of(const View& view) {

@@ -36,7 +36,7 @@ std::uint64_t cost_of_group_in_topic(std::string_view name);
 std::uint64_t cost_of_new_partition(const View& view, std::string_view topic);
 
 Usage usage_of(const View& view);
-/// About the memory that the state and the running partitions take, without copies for snapshots.
+/// About the memory that the state and the running partitions and segments take, without copies for snapshots.
 std::uint64_t memory_of(const View& view);
 /// The lowest --metadata-bytes of the nodes that are up.
 std::uint64_t budget_of(const View& view);

@@ -23,7 +23,7 @@ class Message;
 namespace walrus::metadata {
 
 /// The highest level that this program supports.
-inline constexpr std::uint32_t kKnownLevel = 13;
+inline constexpr std::uint32_t kKnownLevel = 14;
 
 /// What the levels add. The value of a feature is the first level that has it. View::has() asks for one.
 enum class Feature : std::uint8_t {
@@ -73,6 +73,7 @@ enum class Feature : std::uint8_t {
   kDiskUse = 12,
   kUnstableNodes = 12,    ///< kUnstable and kLinkSlow exist, and a failover avoids the leader that has failed
   kPartitionMemory = 13,  ///< the budget counts the memory of leaders and replicas, too (ADR 81)
+  kSegmentMemory = 14,    ///< and that of the replicas of sealed segments
 };
 
 constexpr std::uint32_t level_of(Feature feature) { return static_cast<std::uint32_t>(feature); }

@@ -244,6 +244,8 @@ class View {
   /// The shortest interval for a periodic scan of all partitions, so that scans take a constant share of a loop's time.
   std::chrono::nanoseconds scan_interval() const { return std::chrono::microseconds(50 * partition_count()); }
   std::size_t topic_count() const { return topic_count_; }
+  /// The segments of all partitions in SegmentList::local().
+  std::size_t local_segment_count() const { return local_segments_; }
   bool has_compacted_topics() const { return compacted_topics_ > 0; }
   /// The budget used by the entries that are counted as they change; usage_of() in budget.h adds the rest.
   const Usage& counted_usage() const { return usage_; }
@@ -274,6 +276,7 @@ class View {
   std::uint64_t lost_segments_ = 0;
   std::size_t topic_count_ = 0;
   std::size_t compacted_topics_ = 0;
+  std::size_t local_segments_ = 0;
   Usage usage_;
   Version budget_since_ = 0;
   Version producer_snapshots_since_ = 0;

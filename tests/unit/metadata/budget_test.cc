@@ -32,11 +32,13 @@ TEST_F(Budget, TheCostsOfItsLevelStayAsTheyAre) {
   testing_fakes::ClusterWithGroups older(level_of(Feature::kPartitionMemory) - 1);
   ASSERT_TRUE(older.create_topic("logs", 2));
   EXPECT_EQ(usage_of(*older.view())[Table::kPartitions].bytes, 1'684U);
+  ASSERT_TRUE(older.roll("logs"));
+  EXPECT_EQ(usage_of(*older.view())[Table::kSegments].bytes, 1'152U);
 
   ASSERT_TRUE(cluster_.create_topic("logs", 2) && cluster_.roll("logs") && cluster_.commit("billing", "logs#1"));
   ASSERT_TRUE(cluster_.write_queue("mail", "logs", true) && cluster_.configure("mail", {{"a", "b"}}));
   ASSERT_TRUE(cluster_.init("job") && cluster_.commit("billing", "logs", "job"));
-  const Usage expected{{TableUse{2, 7'684}, {3, 1'152}, {2, 783}, {1, 574}, {1, 128}, {1, 342}, {1, 387}, {}, {}}};
+  const Usage expected{{TableUse{2, 7'684}, {3, 2'052}, {2, 783}, {1, 574}, {1, 128}, {1, 342}, {1, 387}, {}, {}}};
   for (std::size_t i = 0; i < kTableNames.size(); ++i) {
     EXPECT_EQ(usage().tables[i].entries, expected.tables[i].entries) << kTableNames[i];
     EXPECT_EQ(usage().tables[i].bytes, expected.tables[i].bytes) << kTableNames[i];
