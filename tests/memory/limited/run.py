@@ -25,7 +25,7 @@ from typing import Any
 from bench_servers import Trouble
 from bench_volume import emulated_volume
 from cgroup import memory_group
-from clients import NODES, Clients, keep_trying
+from clients import NODES, REQUEST_TIMEOUT, Clients, keep_trying
 from clusters import KAFKA_PORT, TEXT_PORT, Walrus
 from connection import Connection
 from load import Topic
@@ -129,7 +129,12 @@ async def apply_loads(cluster: LimitedCluster, chosen: argparse.Namespace, watch
     await loads.prepare()
     names = chosen.load or list(loads.all())
     tasks = [asyncio.create_task(keep_trying(functools.partial(loads.clients.follow_leaders, list(TOPICS), 1))),
-             asyncio.create_task(watch.keep_sampling(2 if chosen.soak else 0.2)), *loads.start(names)]
+             asyncio.create_task(watch.keep_sampling(2 if chosen.soak else 0.2)), *loads.start([name for name in names if name == "light"])]
+    # The light producers are the bystanders of the storm. As a part of it they would wait for a thousand handshakes.
+    async with asyncio.timeout(REQUEST_TIMEOUT):
+        while "light" in names and loads.done["light"] < 10 * NODES:
+            await asyncio.sleep(0.1)
+    tasks += loads.start([name for name in names if name != "light"])
     phases = {"all nodes": lambda: None, f"node {KILLED} is killed": functools.partial(cluster.kill, KILLED),
               "it returns with an empty disk": functools.partial(cluster.start_empty, KILLED)}
     faults = []
