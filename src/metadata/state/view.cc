@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/name_hash.h"
+#include "metadata/state/backup/backup.h"
 #include "metadata/state/mirrors/mirrors.h"
 
 namespace walrus::metadata {
@@ -94,6 +95,11 @@ TopicPtr View::find_topic(PartitionId id) const {
 ProducerPtr View::find_producer(std::string_view name) const { return stripes_[stripe_of(name)]->producers.get(name); }
 
 ProducerPtr View::find_producer(ProducerId id) const { return ids_[stripe_of(id)]->producers.get(id); }
+
+const Backup& View::backup() const {
+  static const Backup none;
+  return backup_ ? *backup_ : none;
+}
 
 Offset View::shared_cursor(const PartitionInfo& partition) const { return groups(partition)->get(kSharedGroup).offset; }
 

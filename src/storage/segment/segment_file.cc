@@ -10,6 +10,7 @@
 #include "storage/layout.h"
 #include "storage/quarantine.h"
 #include "storage/segment/cached_read.h"
+#include "storage/segment/file_ends.h"
 #include "storage/volume.h"
 
 namespace walrus::storage {
@@ -46,9 +47,11 @@ Result<SegmentFile::Found> SegmentFile::open() {
 
 Result<SegmentFile::Found> SegmentFile::examine(io::File& data_file, std::uint64_t size) {
   if (size == 0) return Found{.end = written_};
-  WALRUS_ASSIGN(const std::int64_t first_ms, check_base(data_file));
-  WALRUS_ASSIGN(const auto footer, read_footer(size));
+  WALRUS_ASSIGN(const std::int64_t first_ms, read_first_timestamp(data_file, data_path_, base_));
+  WALRUS_ASSIGN(const auto footer, read_footer(context_->disk, index_path_, index_, size));
   if (footer) {
+    index_loaded_ = false;
+    index_complete_ = true;
     return Found{.end = {footer->end, size},
                  .hash = footer->hash,
                  .times = TimeRange{first_ms, footer->max_timestamp_ms},
@@ -80,40 +83,6 @@ Result<SegmentFile::Found> SegmentFile::examine(io::File& data_file, std::uint64
         fmt::format("{}, from offset {}: {}", position_text(scan.end.position), scan.end.offset, scan.damage);
   }
   return found;
-}
-
-/// Checks with which offset the file begins. Returns the timestamp of the first record.
-Result<std::int64_t> SegmentFile::check_base(io::File& data_file) {
-  std::string bytes(kBatchHeaderBytes, '\0');
-  WALRUS_ASSIGN(const std::size_t read, io::read_stored_bytes(data_file, 0, bytes.data(), bytes.size()));
-  if (read < bytes.size() || bytes[16] != 2) {
-    return fail(ErrorCode::kCorrupt, position_text(0) + ": the file does not begin with a batch");
-  }
-  const Offset found(load_big<std::uint64_t>(bytes.data()));
-  constexpr std::size_t kFirstTimestampAt = 27;
-  if (found == base_) return static_cast<std::int64_t>(load_big<std::uint64_t>(bytes.data() + kFirstTimestampAt));
-  // The CRC of a batch does not cover its base offset, so a wrong one is found only here.
-  return fail(ErrorCode::kCorrupt, fmt::format("{}: begins with offset {}, not {}", data_path_, found, base_));
-}
-
-/// The footer of the index, if it fits the segment file. Then nothing else has to be read.
-Result<std::optional<IndexFooter>> SegmentFile::read_footer(std::uint64_t data_size) {
-  auto file = context_->disk.open(index_path_, {.mode = io::OpenOptions::Mode::kRead}, nullptr);
-  if (!file) {
-    if (file.error().code == ErrorCode::kNotFound) return std::nullopt;
-    return fail(file.error());
-  }
-  WALRUS_ASSIGN(const std::uint64_t size, (*file)->size());
-  constexpr std::size_t kItem = SegmentIndex::kItemBytes;
-  if (size < 2 * kItem) return std::nullopt;
-  std::string bytes = index_.encode_header();
-  bytes.resize(2 * kItem);
-  const auto read = (*file)->read(size - kItem, bytes.data() + kItem, kItem);  // after an error the file is scanned
-  const auto footer = read == kItem ? SegmentIndex(index_).decode(bytes) : std::nullopt;
-  if (!footer || footer->bytes != data_size) return std::nullopt;
-  index_loaded_ = false;
-  index_complete_ = true;
-  return footer;
 }
 
 void SegmentFile::sync_name(io::Done done) {

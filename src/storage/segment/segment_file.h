@@ -111,8 +111,6 @@ class SegmentFile final : public std::enable_shared_from_this<SegmentFile>, priv
   friend class SegmentRead;
 
   Result<Found> examine(io::File& data_file, std::uint64_t size);
-  Result<std::optional<IndexFooter>> read_footer(std::uint64_t data_size);
-  Result<std::int64_t> check_base(io::File& data_file);
   std::string position_text(std::uint64_t position) const;
 
   Result<FileCache::FilePtr> open_for_writing();

@@ -14,11 +14,6 @@ bool all_up_nodes(const View& view, auto condition) {
 
 }  // namespace
 
-const Backup& View::backup() const {
-  static const Backup none;
-  return backup_ ? *backup_ : none;
-}
-
 bool SegmentInfo::fully_uploaded() const {
   return upload && sealed() && uploaded_end() == end && upload->hash() == hash;
 }

@@ -1,0 +1,40 @@
+#include "storage/segment/file_ends.h"
+
+#include <fmt/core.h>
+
+#include "io/stored_file.h"
+#include "storage/record_batch.h"
+
+namespace walrus::storage {
+
+Result<std::int64_t> read_first_timestamp(io::File& data_file, const std::string& path, Offset base) {
+  std::string bytes(kBatchHeaderBytes, '\0');
+  WALRUS_ASSIGN(const std::size_t read, io::read_stored_bytes(data_file, 0, bytes.data(), bytes.size()));
+  if (read < bytes.size() || bytes[16] != 2) {
+    return fail(ErrorCode::kCorrupt, path + " at 0: the file does not begin with a batch");
+  }
+  const Offset found(load_big<std::uint64_t>(bytes.data()));
+  constexpr std::size_t kFirstTimestampAt = 27;
+  if (found == base) return static_cast<std::int64_t>(load_big<std::uint64_t>(bytes.data() + kFirstTimestampAt));
+  // The CRC of a batch does not cover its base offset, so a wrong one is found only here.
+  return fail(ErrorCode::kCorrupt, fmt::format("{}: begins with offset {}, not {}", path, found, base));
+}
+
+Result<std::optional<IndexFooter>> read_footer(io::Disk& disk, const std::string& path, SegmentIndex index,
+                                               std::uint64_t data_size) {
+  auto file = disk.open(path, {.mode = io::OpenOptions::Mode::kRead}, nullptr);
+  if (!file) {
+    if (file.error().code == ErrorCode::kNotFound) return std::nullopt;
+    return fail(file.error());
+  }
+  WALRUS_ASSIGN(const std::uint64_t size, (*file)->size());
+  constexpr std::size_t kItem = SegmentIndex::kItemBytes;
+  if (size < 2 * kItem) return std::nullopt;
+  std::string bytes = index.encode_header();
+  bytes.resize(2 * kItem);
+  const auto read = (*file)->read(size - kItem, bytes.data() + kItem, kItem);  // after an error the file is scanned
+  const auto footer = read == kItem ? index.decode(bytes) : std::nullopt;
+  return footer && footer->bytes == data_size ? footer : std::nullopt;
+}
+
+}  // namespace walrus::storage

@@ -1,0 +1,21 @@
+// What the first bytes of a segment's file and the last bytes of its index tell. Blocking; any thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "io/file.h"
+#include "storage/segment/segment_index.h"
+
+namespace walrus::storage {
+
+/// The timestamp of the first record. kCorrupt unless the file begins with a batch at `base`.
+Result<std::int64_t> read_first_timestamp(io::File& data_file, const std::string& path, Offset base);
+
+/// The footer of the index file, if it fits a segment file of `data_size`. Then nothing else has to be read. `index` is
+/// an empty index of the segment.
+Result<std::optional<IndexFooter>> read_footer(io::Disk& disk, const std::string& path, SegmentIndex index,
+                                               std::uint64_t data_size);
+
+}  // namespace walrus::storage
