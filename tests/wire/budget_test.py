@@ -88,7 +88,7 @@ class Budget(QueueCase):
         text.ask("REGISTER t segment_entries=1")
         for number in range(1500):
             text.ask(f"PUT t {number}")
-        self.assertAlmostEqual(entries(node, "segments"), 1366, delta=2)
+        self.assertAlmostEqual(entries(node, "segments"), (1 << 19) // 1284, delta=2)
         self.assertEqual(text.values("t"), list(range(1500)))
         self.assertIn("topic t: its segments last up to 1 GiB", self.log(node))
         text.ask("REGISTER other")
