@@ -172,8 +172,9 @@ void SegmentFile::read(io::DiskClass disk_class, Offset from, Offset limit, std:
   note_index();
   // A reader that continues needs no index. Many such readers would take turns to load theirs.
   const bool continues = !index_loaded_ && from > base_ && locate(from).offset == from;
-  if (index_loaded_ || continues)
+  if (index_loaded_ || continues) {
     return CachedRead::start(shared_from_this(), disk_class, from, limit, max_bytes, std::move(done));
+  }
   load_index(disk_class,
              [self = shared_from_this(), disk_class, from, limit, max_bytes, done = std::move(done)]() mutable {
                CachedRead::start(self, disk_class, from, limit, max_bytes, std::move(done));
