@@ -214,8 +214,9 @@ Result<bool> RecordScan::merge(Run& run, const Visit& visit) {
     heads.pop();
     if (!run.buffers[oldest].head) {
       if (run.read_bytes >= limits::kMaxScanBytes && run.open_batches == 0) break;
-      WALRUS_ASSIGN(const bool is_open,
-                    run.read_bytes < limits::kMaxScanBytes ? decompress(run, oldest) : Result<bool>(false));
+      // A batch is refused only after much of it was decompressed, so none is tried while another waits for memory.
+      const bool may_open = postponed.empty() && run.read_bytes < limits::kMaxScanBytes;
+      WALRUS_ASSIGN(const bool is_open, may_open ? decompress(run, oldest) : Result<bool>(false));
       if (!is_open) postponed.emplace(timestamp_ms, oldest);
       if (is_open && !add_head(oldest)) break;
       continue;
