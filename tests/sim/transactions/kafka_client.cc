@@ -52,6 +52,14 @@ bool may_retry(KafkaError error) {
   return std::ranges::count(kRetriable, error) > 0;
 }
 
+/// A Produce that was queued when its node died owns its connection, which owns the queue.
+KafkaClient::~KafkaClient() {
+  for (const std::weak_ptr<Connection>& each : all_connections_) {
+    const std::shared_ptr<Connection> connection = each.lock();
+    if (connection && connection->node_loop.stopped()) connection->caller.produce_order.reset();
+  }
+}
+
 void KafkaClient::use_any_node() {
   const std::vector<NodeId> up = cluster_.up();
   if (!up.empty()) node_ = up[random().below(up.size())];
@@ -75,6 +83,8 @@ io::Flow<std::shared_ptr<KafkaClient::Connection>> KafkaClient::connect(NodeId n
   if (connection && !connection->given_up && !connection->node_loop.stopped()) co_return connection;
   connection = std::make_shared<Connection>(*cluster_.node(node), loop());
   connection->caller.client_id = id_;
+  std::erase_if(all_connections_, [](const std::weak_ptr<Connection>& each) { return each.expired(); });
+  all_connections_.push_back(connection);
   const KafkaRequest api_versions{
       .key = 18, .on_response = [](kafka::Reader) { return KafkaError::kNone; }, .timeout = 200ms};
   if (co_await deliver({connection, api_versions}) != KafkaError::kNone) co_return nullptr;

@@ -52,6 +52,9 @@ class KafkaClient {
   };
 
   explicit KafkaClient(SimCluster& cluster) : cluster_(cluster) {}
+  KafkaClient(const KafkaClient&) = delete;
+  KafkaClient& operator=(const KafkaClient&) = delete;
+  ~KafkaClient();
 
   /// This share of the attempts arrives late, and an equal share loses its response.
   void set_mishaps(double share) { mishaps_ = share; }
@@ -89,6 +92,7 @@ class KafkaClient {
   NodeId node_;
   std::string id_;
   std::map<NodeId, std::shared_ptr<Connection>> connections_;
+  std::vector<std::weak_ptr<Connection>> all_connections_;  // also those that were given up
   std::vector<io::Timer> late_;
   double mishaps_ = 0;
   std::uint64_t unanswered_ = 0;
