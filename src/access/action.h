@@ -20,6 +20,7 @@ enum class Action : std::uint8_t {
   kWriteDeadLetters,  ///< have a work queue write to a topic, and create it if it is missing
   kListTopics,        ///< needs a login at most; the list has only topics that the client may describe
   kDescribeTopic,
+  kDescribeTopicConfigs,
   kCreateTopic,
   kEnsureTopic,  ///< create it; if it exists, describe it
   kAlterTopic,
@@ -55,6 +56,8 @@ constexpr RequiredAcls acls_for(Action action) {
       return {.group = Operation::kAlterConfigs};
     case Action::kDescribeTopic:
       return {.topic = Operation::kDescribe};
+    case Action::kDescribeTopicConfigs:
+      return {.topic = Operation::kDescribeConfigs};
     case Action::kCreateTopic:
     case Action::kEnsureTopic:
       return {.topic = Operation::kCreate};

@@ -13,15 +13,34 @@ namespace {
 
 constexpr unsigned kMaxChangeAttempts = 5;
 
-void write_audit_line(const access::Caller& caller, std::string_view change, std::string_view outcome) {
+void write_audit_line(const access::Caller& caller, std::string_view change, std::string_view outcome,
+                      const std::vector<ChangedValue>& values = {}) {
   if (change.empty()) return;
   // The line is JSON, so that no name in it can end the line or a field.
-  const nlohmann::ordered_json line = {
+  nlohmann::ordered_json line = {
       {"user", caller.user}, {"address", caller.address}, {"change", change}, {"outcome", outcome}};
+  const auto shown = [](const std::string& value) { return value.empty() ? nullptr : nlohmann::ordered_json(value); };
+  for (const ChangedValue& each : values) {
+    line["values"][each.name] = {{"old", shown(each.before)}, {"new", shown(each.after)}};
+  }
   log::audit(line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
 }
 
 }  // namespace
+
+std::vector<ChangedValue> changed_values(const metadata::TopicConfigs& before, const metadata::TopicConfigs& after) {
+  std::vector<ChangedValue> changed;
+  for (const auto& [name, value] : before) {
+    if (!after.contains(name)) changed.push_back({name, value, ""});
+  }
+  for (const auto& [name, value] : after) {
+    const auto old = before.find(name);
+    if (old == before.end() || old->second != value) {
+      changed.push_back({name, old == before.end() ? "" : old->second, value});
+    }
+  }
+  return changed;
+}
 
 Status Call::authorize(access::Action action, std::string_view topic) const {
   if (authorizer == nullptr) return {};
@@ -39,7 +58,7 @@ bool Call::may_see_group(std::string_view name) const {
 }
 
 void Call::audit(std::string_view what, const Status& outcome) const {
-  if (caller && !validate_only) write_audit_line(*caller, what, outcome ? "OK" : outcome.error().message());
+  if (caller && !validate_only) write_audit_line(*caller, what, outcome ? "OK" : outcome.error().message(), values);
 }
 
 void audit_refusal(const access::Caller& caller, std::string_view change, const Error& refusal) {
@@ -59,6 +78,7 @@ io::Flow<Result<metadata::ViewPtr>> current_view(Call call, access::Action actio
 io::Flow<Status> propose(const Call& call, Plan plan, OnConflict on_conflict) {
   for (unsigned attempt = 1;; ++attempt) {
     WALRUS_CO_ASSIGN(metadata::Command command, plan(*call.metadata.view()));
+    if (call.planned) call.planned->push_back(command);
     if (call.validate_only || command.kind_case() == metadata::Command::KIND_NOT_SET) co_return Status();
     const Result<metadata::Version> applied = co_await metadata::await_proposal(call.metadata, std::move(command));
     if (applied) co_return Status();

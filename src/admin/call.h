@@ -14,12 +14,21 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "access/authorizer.h"
 #include "io/flow.h"
 #include "metadata/metadata_client.h"
 
 namespace walrus::admin {
+
+/// For the audit log. An empty value is one that is not set.
+struct ChangedValue {
+  std::string name;
+  std::string before;
+  std::string after;
+};
+std::vector<ChangedValue> changed_values(const metadata::TopicConfigs& before, const metadata::TopicConfigs& after);
 
 struct Call {
   metadata::MetadataClient& metadata;
@@ -29,6 +38,9 @@ struct Call {
   std::string change = {};
   bool validate_only = false;  ///< the change is checked, but not made
   std::string group = {};      ///< for an action that needs an ACL of a group
+  std::vector<ChangedValue> values = {};
+  /// Gets the commands that a call which only validates would have proposed. May be null.
+  std::shared_ptr<std::vector<metadata::Command>> planned = {};
 
   static Call of_node(metadata::MetadataClient& client) {
     return {.metadata = client, .authorizer = nullptr, .caller = nullptr};

@@ -61,7 +61,7 @@ Result<metadata::Command> plan_cluster_defaults(const metadata::View& view, cons
   metadata::SetClusterDefaults& set = *command.mutable_set_cluster_defaults();
   metadata::write_configs(after, *set.mutable_configs());
   metadata::write_configs(before, *set.mutable_expected());
-  *set.mutable_node_defaults() = settings_from({}, node_defaults);
+  *set.mutable_node_defaults() = metadata::to_settings(options_from({}, node_defaults));
   WALRUS_TRY(metadata::allowed_at(view.level(), command));
   return command;
 }
@@ -70,12 +70,34 @@ Result<metadata::Command> plan_cluster_defaults(const metadata::View& view, cons
 
 bool can_be_cluster_wide(std::string_view broker_config) { return topic_config_of(broker_config).has_value(); }
 
-io::Flow<Status> alter_cluster_defaults(Call call, ConfigChange change, TopicDefaults node_defaults) {
-  auto plan = [change = std::move(change), node_defaults](const metadata::View& view) {
-    return plan_cluster_defaults(view, change, node_defaults);
+Result<ConfigChange> as_broker_configs(const TopicChange& change) {
+  if (change.partitions || change.replicas) {
+    return fail(ErrorCode::kInvalidArgument, "the defaults of partitions and replicas are settings of walrusd");
+  }
+  const auto broker_name = [](const std::string& name) {
+    const KnownConfig* const known = find_config(name);
+    return known != nullptr && !known->help.broker_name.empty() ? std::string(known->help.broker_name) : name;
   };
-  return change_cluster(std::move(call), access::Action::kAlterClusterConfigs, {}, std::move(plan),
-                        OnConflict::kPlanAgain);
+  WALRUS_ASSIGN(const ConfigChange given, change.with_aliased());
+  ConfigChange renamed;
+  for (const auto& [name, value] : given.set) renamed.set[broker_name(name)] = value;
+  for (const std::string& name : given.unset) {
+    WALRUS_TRY(topic_config_of(renamed.unset.emplace_back(broker_name(name))));
+  }
+  return renamed;
+}
+
+io::Flow<Status> alter_cluster_defaults(Call call, ConfigChange change, TopicDefaults node_defaults) {
+  WALRUS_CO_TRY(co_await current_view(call, access::Action::kAlterClusterConfigs));
+  const auto plan = [&](const metadata::View& view) -> Result<metadata::Command> {
+    WALRUS_ASSIGN(metadata::Command command, plan_cluster_defaults(view, change, node_defaults));
+    WALRUS_ASSIGN(const auto before, metadata::read_configs(command.set_cluster_defaults().expected()));
+    WALRUS_ASSIGN(const auto after, metadata::read_configs(command.set_cluster_defaults().configs()));
+    call.values = changed_values(before, after);
+    return command;
+  };
+  const Status outcome = co_await propose(call, plan, OnConflict::kPlanAgain);
+  co_return call.audited(outcome);
 }
 
 }  // namespace walrus::admin

@@ -15,6 +15,9 @@ namespace walrus::admin {
 
 bool can_be_cluster_wide(std::string_view broker_config);
 
+/// A change that names the defaults in any way, under the names of broker configs.
+Result<ConfigChange> as_broker_configs(const TopicChange& change);
+
 io::Flow<Status> alter_cluster_defaults(Call call, ConfigChange change, TopicDefaults node_defaults);
 
 }  // namespace walrus::admin

@@ -12,7 +12,10 @@
 
 #include "base/edit_distance.h"
 #include "base/limits.h"
+#include "base/sync_policy.h"
 #include "base/text_encoding.h"
+#include "metadata/state/partitions/resolved_settings.h"
+#include "protocol/words.h"
 
 namespace walrus::admin {
 namespace {
@@ -83,6 +86,15 @@ std::vector<KnownConfig> configs_with_effect() {
        {"Up to this much is subtracted from segment.ms, for each segment at random.", "log.roll.jitter.ms"}, 0},
       {"segment.ms", kLong, to_string(limits::kSegmentAge.count()),
        {"The age of its first record at which a segment is sealed.", "log.roll.ms"}, 1},
+      {metadata::kFsyncConfig, kString, std::string(metadata::kNodeFsync),
+       {"When records are synced: always, interval:MS, never, or default: as each node's --fsync says."}},
+      {metadata::kWriteRateConfig, kLong, "-1",
+       {"The bytes a second that each node accepts for the topic; faster writers wait. -1: no limit."}, -1},
+      {metadata::kRetentionRecordsConfig, kLong, "-1",
+       {"The records of a partition above which its oldest segments are deleted; -1: no limit."}, -1},
+      {metadata::kSegmentRecordsConfig, kLong, "-1",
+       {"The records at which a later segment is sealed; -1: as the leader's --max-segment-entries says."}, -1,
+       limits::kMaxSegmentEntriesSetting},
   };
   // clang-format on
 }
@@ -113,9 +125,27 @@ std::vector<KnownConfig> configs_without_effect() {
   // clang-format on
 }
 
+struct OtherNames {
+  std::string_view name;
+  std::string_view alias;
+  std::string_view flag = {};
+};
+constexpr OtherNames kOtherNames[] = {{"max.message.bytes", "", "--kafka-max-message-bytes"},
+                                      {"retention.bytes", "retention_bytes", "--default-retention-bytes"},
+                                      {"retention.ms", "retention_ms", "--default-retention-ms"},
+                                      {metadata::kFsyncConfig, "fsync", "--fsync"},
+                                      {metadata::kWriteRateConfig, "max_bytes_per_second"},
+                                      {metadata::kRetentionRecordsConfig, "retention_records"},
+                                      {metadata::kSegmentRecordsConfig, "segment_entries"}};
+
 std::vector<KnownConfig> make_known_configs() {
   std::vector<KnownConfig> all = configs_with_effect();
   for (KnownConfig& config : all) config.effect = KnownConfig::Effect::kActs;
+  for (const OtherNames& names : kOtherNames) {
+    KnownConfig& config = *std::ranges::find(all, names.name, &KnownConfig::name);
+    config.alias = names.alias;
+    config.flag = names.flag;
+  }
   std::ranges::move(configs_without_effect(), std::back_inserter(all));
   std::ranges::sort(all, {}, &KnownConfig::name);
   return all;
@@ -178,6 +208,7 @@ Result<std::string> canonical_value(const KnownConfig& config, std::string_view 
     case ConfigType::kLong: {
       WALRUS_ASSIGN(const auto number, bounded_number<std::int64_t>(config, value));
       if (config.name == "compression.gzip.level" && number == 0) return wrong_value("it is 1 to 9, or -1");
+      if (metadata::is_walrus_config(config.name) && number == 0) return wrong_value("it is at least 1, or -1");
       return std::to_string(number);
     }
     case ConfigType::kDouble: {
@@ -199,6 +230,10 @@ Result<std::string> canonical_value(const KnownConfig& config, std::string_view 
       break;
   }
   WALRUS_TRY(check_choice(config, value));
+  if (config.name == metadata::kFsyncConfig && value != metadata::kNodeFsync) {
+    WALRUS_ASSIGN(const SyncPolicy policy, parse_sync_policy(value));
+    return to_string(policy);
+  }
   return std::string(value);
 }
 
@@ -212,6 +247,16 @@ std::span<const KnownConfig> known_configs() {
 const KnownConfig* find_config(std::string_view name) {
   const auto found = std::ranges::find(known_configs(), name, &KnownConfig::name);
   return found == known_configs().end() ? nullptr : &*found;
+}
+
+metadata::TopicConfigs configs_of_aliases(const protocol::TopicOptions& options) {
+  metadata::TopicConfigs configs;
+  const std::string text = protocol::to_string(options);
+  for (std::string_view rest = text; const auto option = protocol::take_option(rest).value_or(std::nullopt);) {
+    const auto known = std::ranges::find(known_configs(), option->name, &KnownConfig::alias);
+    if (known != known_configs().end()) configs.emplace(known->name, option->value == "0" ? "-1" : option->value);
+  }
+  return configs;
 }
 
 Result<std::string> check_config(std::string_view name, std::string_view value) {

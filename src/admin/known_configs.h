@@ -1,5 +1,5 @@
-// The topic configs that Kafka has: their names, types, defaults, bounds and documentation, and which of them have an
-// effect in Walrus. Pure; any thread.
+// The table of topic settings: Kafka's topic configs, and Walrus's own. It has their names, aliases, types, defaults,
+// bounds and documentation, and says which of them have an effect. Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,8 @@
 #include <vector>
 
 #include "base/result.h"
+#include "metadata/state/partitions/topics.h"
+#include "protocol/topic_options.h"
 
 namespace walrus::admin {
 
@@ -43,11 +45,16 @@ struct KnownConfig {
   std::string_view choices = {};  ///< with commas between; empty: any
   bool retired = false;           ///< removed in Kafka 4: accepted, and shown only where it is set
   Effect effect = Effect::kNone;
+  std::string_view alias = {};  ///< its older name, under which 0 means no limit
+  std::string_view flag = {};   ///< the setting of walrusd that gives new topics their default
 };
 
 /// Sorted by name.
 std::span<const KnownConfig> known_configs();
 const KnownConfig* find_config(std::string_view name);
+
+/// The settings that `options` has under their aliases, with their names and values of today.
+metadata::TopicConfigs configs_of_aliases(const protocol::TopicOptions& options);
 
 /// Normalizes any value that Kafka accepts to the form that Kafka shows. kInvalidArgument says why a value is invalid,
 /// or suggests the closest config for an unknown name.

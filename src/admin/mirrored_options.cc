@@ -2,7 +2,6 @@
 
 #include <string>
 
-#include "metadata/state/partitions/topic_settings.h"
 #include "protocol/topic_options.h"
 #include "protocol/words.h"
 
@@ -22,21 +21,23 @@ TopicConfig options_config(const metadata::TopicInfo& topic) {
 Result<std::optional<TopicChange>> change_to_options(const metadata::TopicInfo& copy, std::string_view value,
                                                      bool keeps_deleted) {
   WALRUS_ASSIGN(const protocol::TopicOptions source, protocol::parse_topic_options(value));
-  TopicChange change;
+  protocol::TopicOptions changed;
   if (source.segment_entries.value_or(0) != copy.segment_entries) {
-    change.segment_entries = source.segment_entries.value_or(0);
+    changed.segment_entries = source.segment_entries.value_or(0);
   }
   // A topic without a policy was created on nodes that always sync.
   const std::optional<SyncPolicy> fsync = source.fsync.value_or(protocol::FsyncChoice()).policy;
-  if (fsync && fsync != copy.options.fsync) metadata::write_fsync(*fsync, change.settings);
-  if (!fsync && copy.options.fsync && !copy.options.fsync->always()) metadata::write_fsync({}, change.settings);
+  if (fsync && fsync != copy.options.fsync) changed.fsync = protocol::FsyncChoice{fsync};
+  if (!fsync && copy.options.fsync && !copy.options.fsync->always()) {
+    changed.fsync = protocol::FsyncChoice{SyncPolicy()};
+  }
   std::uint64_t records = source.retention_records.value_or(0);
   if (keeps_deleted) records = longer_retention(records, copy.options.retention_records);
-  if (records != copy.options.retention_records) change.settings.set_retention_records(records);
+  if (records != copy.options.retention_records) changed.retention_records = records;
   const std::uint64_t rate = source.max_bytes_per_second.value_or(0);
-  if (rate != copy.options.max_bytes_per_second) change.settings.set_max_bytes_per_second(rate);
-  if (!change.segment_entries && change.settings.ByteSizeLong() == 0) return std::nullopt;
-  return change;
+  if (rate != copy.options.max_bytes_per_second) changed.max_bytes_per_second = rate;
+  if (changed == protocol::TopicOptions()) return std::nullopt;
+  return TopicChange{.aliased = configs_of_aliases(changed)};
 }
 
 std::string_view changed_mirrored_option(const metadata::TopicInfo& before, const metadata::TopicInfo& after,

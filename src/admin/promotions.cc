@@ -216,6 +216,16 @@ io::Flow<Result<Promoted>> promote_topics(Call call, MirrorSources& sources, Pro
   co_return call.audited(co_await promote_verified(call, sources, promotion, *std::move(verified), loop.wall_ms()));
 }
 
+io::Flow<Result<std::vector<PlannedDeletion>>> deletions_by_promotion(Call call, TopicSelection selection) {
+  WALRUS_CO_ASSIGN(const metadata::ViewPtr view, co_await current_view(call, access::Action::kAlterCluster));
+  WALRUS_CO_ASSIGN(const std::vector<metadata::TopicPtr> topics, topics_in(*view, selection));
+  std::vector<PlannedDeletion> deletions;
+  for (const metadata::TopicPtr& topic : topics) {
+    if (!topic->options.retains_all()) deletions.push_back({.topic = topic, .limits = topic->options});
+  }
+  co_return deletions;
+}
+
 PromotionList list_promotions(const Call& call, const metadata::View& view, std::string_view topic) {
   const auto is_shown = [&](const std::string& name) {
     return (topic.empty() || name == topic) && may_see_topic(call, name);

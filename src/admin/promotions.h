@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "admin/mirrors.h"
+#include "admin/planned_deletions.h"
 
 namespace walrus::admin {
 
@@ -38,6 +39,9 @@ struct Promoted {
 };
 /// Unless it is forced, the topics are verified first. `loop` tells the time.
 io::Flow<Result<Promoted>> promote_topics(Call call, MirrorSources& sources, Promotion promotion, const io::Loop& loop);
+
+/// While a topic is mirrored, it keeps what its source has. After its promotion its own retention applies.
+io::Flow<Result<std::vector<PlannedDeletion>>> deletions_by_promotion(Call call, TopicSelection selection);
 
 /// A response lists no further topic once it has this many partitions.
 inline constexpr std::size_t kMaxListedCuts = 20'000;

@@ -28,7 +28,7 @@ Result<metadata::Command> plan_replicas(const metadata::View& view, PartitionId 
   if (const Status enough = check_min_insync(topic.effective.min_insync_replicas, replicas); !enough) {
     return fail(ErrorCode::kRefused, enough.error().detail + "; lower that config first");
   }
-  return plan_options(topic, {.replicas = replicas}, {});
+  return plan_options(view, topic, {.replicas = replicas}, {});
 }
 
 }  // namespace

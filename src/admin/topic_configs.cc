@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <limits>
 #include <map>
 #include <optional>
 #include <string_view>
@@ -13,6 +12,7 @@
 #include "base/limits.h"
 #include "metadata/state/backup/backup.h"
 #include "metadata/state/nodes/placement.h"
+#include "metadata/state/partitions/resolved_settings.h"
 #include "metadata/state/partitions/topic_settings.h"
 
 namespace walrus::admin {
@@ -20,7 +20,6 @@ namespace {
 
 using metadata::TopicConfigs;
 using metadata::TopicOptions;
-using metadata::TopicSettings;
 
 /// The value that was set; else Kafka's default.
 std::string_view value_of(const TopicConfigs& configs, std::string_view name) {
@@ -33,25 +32,6 @@ std::int64_t number_of(const TopicConfigs& configs, std::string_view name) {
   std::int64_t number = 0;
   std::from_chars(value.data(), value.data() + value.size(), number);
   return number;
-}
-
-std::uint64_t bound_of(const TopicConfigs& configs, std::string_view name, std::uint64_t otherwise) {
-  return configs.contains(name) ? metadata::limit_in(value_of(configs, name)) : otherwise;
-}
-
-/// The values of the configs that correspond to these options.
-TopicConfigs configs_implied_by(const TopicOptions& options) {
-  const std::string compacted =
-      options.retention_ms == 0 && options.retention_bytes == 0 ? "compact" : "compact,delete";
-  TopicConfigs configs = metadata::configs_of_options(options);
-  configs["cleanup.policy"] = options.compacted ? compacted : "delete";
-  return configs;
-}
-
-TopicConfigs configs_implied_by(const TopicConfigs& configs, const TopicDefaults& defaults) {
-  TopicOptions options;
-  (void)metadata::apply_settings(settings_from(configs, defaults), options);  // cannot fail: we made these settings
-  return configs_implied_by(options);
 }
 
 }  // namespace
@@ -86,36 +66,30 @@ Result<TopicConfigs> checked_configs(TopicConfigs configs, std::uint32_t replica
   return configs;
 }
 
-TopicSettings settings_from(const TopicConfigs& configs, const TopicDefaults& defaults) {
-  TopicSettings settings;
-  const std::string_view policy = value_of(configs, "cleanup.policy");
-  const bool deletes = policy.contains("delete");
-  settings.set_compacted(policy.contains("compact"));
-  settings.set_retention_ms(deletes ? bound_of(configs, "retention.ms", defaults.retention_ms) : 0);
-  settings.set_retention_bytes(deletes ? bound_of(configs, "retention.bytes", defaults.retention_bytes) : 0);
-  settings.set_log_append_time(value_of(configs, "message.timestamp.type") == "LogAppendTime");
-  settings.set_max_message_bytes(
-      static_cast<std::uint32_t>(bound_of(configs, "max.message.bytes", defaults.max_message_bytes)));
-  // A client that asks for syncs gets one for each record, whatever the policy of the node.
-  const std::int64_t flush = std::min(number_of(configs, "flush.messages"), number_of(configs, "flush.ms"));
-  if (flush < std::numeric_limits<std::int64_t>::max()) settings.set_fsync(TopicSettings::ALWAYS);
-  return settings;
+TopicOptions options_from(const TopicConfigs& configs, const TopicDefaults& defaults) {
+  metadata::TopicInfo topic{.configs = configs, .at_creation = defaults.options()};
+  metadata::resolve_settings(topic);
+  return topic.options;
 }
 
 TopicConfigs configs_of(const metadata::TopicInfo& topic, const TopicDefaults& defaults) {
-  TopicConfigs configs = topic.configs;
-  const TopicConfigs selected = configs_implied_by(metadata::with_defaults(configs, topic.inherited), defaults);
-  for (const auto& [name, value] : configs_implied_by(topic.options)) {
-    // A topic with `compact,delete` and no bound keeps its policy.
-    const bool deletes_nothing = name == "cleanup.policy" && value == "compact" && selected.at(name) != "delete";
-    if (selected.at(name) != value && !deletes_nothing) configs.insert_or_assign(name, value);
-  }
-  return configs;
+  return topic.at_creation ? topic.configs : metadata::with_chosen_settings(topic, defaults.options()).configs;
+}
+
+TopicDefaults defaults_of(const metadata::TopicInfo& topic, TopicDefaults defaults) {
+  if (!topic.at_creation) return defaults;
+  defaults.fsync = topic.at_creation->fsync.value_or(SyncPolicy());
+  defaults.retention_ms = topic.at_creation->retention_ms;
+  defaults.retention_bytes = topic.at_creation->retention_bytes;
+  defaults.max_message_bytes = topic.at_creation->max_message_bytes;
+  return defaults;
 }
 
 std::vector<TopicConfig> all_configs(const metadata::View& view, const TopicConfigs& set, std::uint32_t replicas,
                                      const TopicDefaults& defaults, const metadata::TopicConfigsPtr& inherited) {
-  TopicConfigs unset = configs_implied_by({}, defaults);
+  TopicConfigs unset = metadata::configs_of_defaults(defaults.options());
+  unset.merge(metadata::configs_of_options({}));
+  if (metadata::asks_for_flushes(set)) unset[std::string(metadata::kFsyncConfig)] = "always";
   unset["min.insync.replicas"] = std::to_string(metadata::fewest_replicas(view.nodes(), replicas) / 2 + 1);
   if (metadata::has_bucket(view)) unset["remote.storage.enable"] = "true";
   if (const auto both = set.find("message.timestamp.difference.max.ms"); both != set.end()) {
@@ -145,7 +119,15 @@ std::vector<TopicConfig> all_configs(const metadata::View& view, const TopicConf
 
 std::vector<TopicConfig> all_configs(const metadata::View& view, const metadata::TopicInfo& topic,
                                      const TopicDefaults& defaults) {
-  return all_configs(view, configs_of(topic, defaults), topic.replicas_wanted, defaults, topic.inherited);
+  const TopicDefaults at_creation = defaults_of(topic, defaults);
+  const TopicConfigs of_node = metadata::configs_of_defaults(at_creation.options());
+  auto all = all_configs(view, configs_of(topic, defaults), topic.replicas_wanted, at_creation, topic.inherited);
+  for (TopicConfig& config : all) {
+    const auto found = of_node.find(config.name);
+    config.is_of_creation = config.is_default && !config.is_cluster_wide && found != of_node.end() &&
+                            found->second == config.value && config.value != find_config(config.name)->value;
+  }
+  return all;
 }
 
 }  // namespace walrus::admin

@@ -1,16 +1,15 @@
-// A topic's Kafka configs (`retention.ms`). Some map to options of the topic, others are parsed into
-// metadata::EffectiveConfigs. A value that promises something Walrus does not do is rejected with the reason. Values
-// stored by earlier versions are shown and kept unchecked. Pure; any thread.
+// Checks and describes the settings of a topic (known_configs.h). A value that promises something Walrus does not do is
+// rejected with the reason. Values stored by earlier versions are shown and kept unchecked. Pure; any thread.
 #pragma once
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "admin/known_configs.h"
 #include "admin/topic_defaults.h"
 #include "base/result.h"
-#include "metadata.pb.h"
 #include "metadata/state/view.h"
 
 namespace walrus::admin {
@@ -24,11 +23,12 @@ Result<metadata::TopicConfigs> checked_configs(metadata::TopicConfigs configs, s
                                                const metadata::TopicConfigs& already = {}, bool has_bucket = false);
 
 /// The options that `configs` select; those without a config get the node's defaults.
-metadata::TopicSettings settings_from(const metadata::TopicConfigs& configs, const TopicDefaults& defaults);
+metadata::TopicOptions options_from(const metadata::TopicConfigs& configs, const TopicDefaults& defaults);
 
-/// The configs that were set and still apply, and the options that differ from the node's defaults for another reason:
-/// they were changed by ALTER, or the topic is older than the defaults.
+/// The settings that were chosen for the topic. `defaults` matter only until it is migrated.
 metadata::TopicConfigs configs_of(const metadata::TopicInfo& topic, const TopicDefaults& defaults);
+/// `defaults`, with the values that they had when the topic was created.
+TopicDefaults defaults_of(const metadata::TopicInfo& topic, TopicDefaults defaults);
 
 struct TopicConfig {
   std::string name;
@@ -36,7 +36,13 @@ struct TopicConfig {
   bool is_default = false;
   bool is_cluster_wide = false;  ///< the value is a cluster-wide default
   ConfigType type = ConfigType::kUnknown;
-  ConfigHelp help = {};  ///< empty for a name that only an earlier version has accepted
+  ConfigHelp help = {};         ///< empty for a name that only an earlier version has accepted
+  bool is_of_creation = false;  ///< the value was a setting of the node that has created the topic
+
+  std::string_view source() const {
+    if (is_cluster_wide) return "cluster";
+    return !is_default ? "topic" : is_of_creation ? "creation" : "default";
+  }
 };
 /// The effective configs of a topic with the overrides `set`: all that Kafka knows, and others that are set, by name.
 std::vector<TopicConfig> all_configs(const metadata::View& view, const metadata::TopicConfigs& set,

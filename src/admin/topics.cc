@@ -4,19 +4,25 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <map>
+#include <ranges>
 #include <utility>
 
 #include "admin/mirrored_options.h"
 #include "admin/mirrors.h"
 #include "admin/topic_configs.h"
 #include "base/limits.h"
+#include "base/log.h"
 #include "metadata/state/backup/backup.h"
+#include "metadata/state/backup/saved_deletions.h"
 #include "metadata/state/mirrors/mirrors.h"
 #include "metadata/state/partitions/cluster_defaults.h"
+#include "metadata/state/partitions/resolved_settings.h"
 #include "metadata/state/partitions/sealing.h"
 #include "metadata/state/partitions/topic_settings.h"
+#include "metadata/state/partitions/topic_table.h"
 
 namespace walrus::admin {
 namespace {
@@ -25,63 +31,16 @@ using access::Action;
 using metadata::Command;
 using metadata::View;
 
-Status change_list(metadata::TopicConfigs& configs, const std::string& name, std::string_view items, bool appends) {
-  const KnownConfig* const known = find_config(name);
-  if (known == nullptr || known->type != ConfigType::kList) {
-    return fail(ErrorCode::kInvalidArgument, name + " is no list: set its whole value");
-  }
-  std::string& value = configs.try_emplace(name, known->value).first->second;
-  std::vector<std::string_view> list = list_items(value);
-  for (const std::string_view item : list_items(items.substr(0, limits::kMaxTopicConfigBytes + 1))) {
-    if (!appends) std::erase(list, item);
-    if (appends && !item.empty()) list.push_back(item);
-  }
-  value = fmt::to_string(fmt::join(list, ","));
-  return {};
-}
-
-void add_defaults(const TopicDefaults& defaults, metadata::TopicSettings& settings) {
-  if (!settings.has_fsync() && !defaults.fsync.always()) metadata::write_fsync(defaults.fsync, settings);
-  if (!settings.has_retention_ms() && defaults.retention_ms != 0) settings.set_retention_ms(defaults.retention_ms);
-  if (!settings.has_retention_bytes() && defaults.retention_bytes != 0) {
-    settings.set_retention_bytes(defaults.retention_bytes);
-  }
-  if (!settings.has_max_message_bytes() && defaults.max_message_bytes != 0) {
-    settings.set_max_message_bytes(defaults.max_message_bytes);
-  }
-}
-
-/// Adds the retention that a user has chosen through options to `configs`, where no cluster-wide default replaces it.
-metadata::TopicConfigs with_chosen_retention(const View& view, const metadata::TopicSettings& chosen,
-                                             metadata::TopicConfigs configs) {
-  if (!view.has(metadata::Feature::kClusterDefaults)) return configs;
-  const metadata::TopicConfigs values = metadata::configs_of_options(
-      {.retention_ms = chosen.retention_ms(), .retention_bytes = chosen.retention_bytes()});
-  if (chosen.has_retention_ms()) configs["retention.ms"] = values.at("retention.ms");
-  if (chosen.has_retention_bytes()) configs["retention.bytes"] = values.at("retention.bytes");
-  return configs;
-}
-
 /// kInvalidTopicName for a name that is, or could become, that of a partition, or is one of Kafka's own.
 Status check_new_name(std::string_view name) {
   if (name.empty() || name.size() > limits::kMaxTopicNameBytes) return fail(ErrorCode::kInvalidTopicName);
   if (is_internal_to_kafka(name)) {
     return fail(ErrorCode::kInvalidTopicName, fmt::format("{} is internal to Kafka; Walrus has no such topic", name));
   }
-  const auto topic = metadata::topic_of_partition_name(name);
+  const auto topic = name.size() > 2 && name.ends_with("#0") ? name.substr(0, name.size() - 2)
+                                                             : metadata::topic_of_partition_name(name);
   if (!topic) return {};
   return fail(ErrorCode::kInvalidTopicName, fmt::format("{} is the name of a partition of {}", name, *topic));
-}
-
-Result<metadata::TopicConfigs> changed_configs(const metadata::TopicInfo& topic, const ConfigChange& change,
-                                               const TopicDefaults& defaults, bool has_bucket) {
-  const metadata::TopicConfigs before = configs_of(topic, defaults);
-  metadata::TopicConfigs configs = change.replace_all ? metadata::TopicConfigs() : before;
-  for (const auto& [name, value] : change.set) configs.insert_or_assign(name, value);
-  for (const std::string& name : change.unset) configs.erase(name);
-  for (const auto& [name, items] : change.append) WALRUS_TRY(change_list(configs, name, items, true));
-  for (const auto& [name, items] : change.subtract) WALRUS_TRY(change_list(configs, name, items, false));
-  return checked_configs(std::move(configs), topic.replicas_wanted, before, has_bucket);
 }
 
 Result<metadata::PartitionPtr> partition_named(const View& view, std::string_view name) {
@@ -117,15 +76,18 @@ TopicPage page_of(const Call& call, metadata::ViewPtr view, std::string_view aft
   return page;
 }
 
-/// The topic with the options and configs that the command sets.
-Result<metadata::TopicInfo> with_options(metadata::TopicInfo topic, const metadata::SetTopicOptions& command) {
-  WALRUS_TRY(metadata::apply_settings(command.settings(), topic.options));
-  if (command.has_segment_entries()) topic.segment_entries = command.segment_entries();
-  if (command.has_configs()) {
-    WALRUS_ASSIGN(topic.configs, metadata::read_configs(command.configs()));
-  }
-  metadata::inherit_defaults(topic, topic.inherited);
-  return topic;
+constexpr auto kCheckpointPoll = std::chrono::milliseconds(20);
+constexpr auto kCheckpointWait = std::chrono::seconds(12);  // clients give up after 15 s or more
+
+metadata::TopicConfigs values_of(const View& view, const metadata::TopicInfo& topic, const TopicDefaults& defaults) {
+  metadata::TopicConfigs values{{"replicas", std::to_string(topic.replicas_wanted)}};
+  for (TopicConfig& config : all_configs(view, topic, defaults)) values[config.name] = std::move(config.value);
+  return values;
+}
+
+TopicChange change_of(const NewTopic& topic) {
+  return {.aliased = topic.aliased,
+          .configs = topic.configs.empty() ? std::nullopt : std::optional(ConfigChange{.set = topic.configs})};
 }
 
 /// Refuses a change of a mirrored topic that its mirror would undo.
@@ -140,7 +102,7 @@ Status check_not_followed(const View& view, const metadata::TopicInfo& topic, co
     return fail(ErrorCode::kRefused, fmt::format("mirror {} copies {}: change it at the source", topic.mirror, name));
   };
   for (const auto& [name, value] : changed) {
-    if (follows_config(mirror->config, name)) return refuse(name);
+    if (follows_config(mirror->config, name) && !metadata::is_walrus_config(name)) return refuse(name);
   }
   const std::string_view option = changed_mirrored_option(topic, after, mirror->config.keeps_deleted());
   if (!option.empty() && is_walrus_cluster(mirror->config.source_cluster())) return refuse(option);
@@ -154,6 +116,7 @@ Result<metadata::TopicPtr> preview(const View& view, const Result<Command>& comm
   metadata::TopicInfo topic{.name = create.name(), .partitions = create.count(), .replicas_wanted = create.replicas()};
   WALRUS_TRY(metadata::apply_settings(create.settings(), topic.options));
   WALRUS_ASSIGN(topic.configs, metadata::read_configs(create.configs()));
+  if (create.has_at_creation()) WALRUS_TRY(metadata::apply_settings(create.at_creation(), topic.at_creation.emplace()));
   metadata::inherit_defaults(topic, view.cluster_defaults());
   return std::make_shared<const metadata::TopicInfo>(std::move(topic));
 }
@@ -167,20 +130,33 @@ Result<Command> plan_growth(const View& view, const std::string& name, std::uint
   return command;
 }
 
+/// Also notes the values that change, for the audit log.
 Result<Command> plan_alteration(const View& view, const std::string& name, const TopicChange& change,
-                                const TopicDefaults& defaults) {
+                                const TopicDefaults& defaults, std::vector<ChangedValue>& values) {
   WALRUS_ASSIGN(const metadata::TopicPtr topic, topic_named(view, name));
-  WALRUS_ASSIGN(Command command, plan_options(*topic, change, defaults, metadata::has_bucket(view)));
-  if (const auto configs = with_chosen_retention(view, change.settings, topic->configs);
-      !change.configs && configs != topic->configs) {
-    metadata::write_configs(configs, *command.mutable_set_topic_options()->mutable_configs());
-  }
-  WALRUS_ASSIGN(const metadata::TopicInfo after, with_options(*topic, command.set_topic_options()));
+  WALRUS_ASSIGN(Command command, plan_options(view, *topic, change, defaults));
+  WALRUS_ASSIGN(const metadata::TopicInfo after, metadata::after_topic_options(*topic, command.set_topic_options()));
   WALRUS_TRY(check_not_followed(view, *topic, after, defaults));
+  values = changed_values(values_of(view, *topic, defaults), values_of(view, after, defaults));
   // Tools set configs that a topic has already. A new options_version would cancel its compaction, and make its
   // segments count as older than the last change.
-  if (change.configs && after.configs == topic->configs && after.options == topic->options) return Command();
-  return command;
+  const bool is_same = after.configs == topic->configs && after.options == topic->options && values.empty();
+  return change.configs && is_same ? Command() : command;
+}
+
+/// Waits until the topic may go, or is gone.
+io::Flow<Status> await_backup(const Call& call, PartitionId id, io::Loop& loop) {
+  for (const io::TimePoint until = loop.now() + kCheckpointWait;; co_await io::delay(loop, kCheckpointPoll)) {
+    const metadata::ViewPtr view = call.metadata.view();
+    const metadata::TopicPtr topic = view->find_topic(id);
+    if (!topic || !metadata::deletion_awaits_checkpoint(*view, *topic)) co_return Status();
+    if (loop.now() < until) continue;
+    const std::string error = metadata::bucket_error(*view);
+    co_return fail(ErrorCode::kOutcomeUnknown,
+                   fmt::format("{} takes no more writes, and is deleted as soon as the bucket has its records ({}). "
+                               "walrus-cli topic delete --no-backup does not wait for that",
+                               topic->name, error.empty() ? "the checkpoint is not complete yet" : error));
+  }
 }
 
 Result<Command> plan_trim(const View& view, const RecordDeletion& deletion) {
@@ -222,30 +198,38 @@ Result<metadata::Command> plan_topic(const metadata::View& view, const NewTopic&
   if (replicas == 0 || replicas > limits::kMaxReplicas) {
     return fail(ErrorCode::kInvalidArgument, fmt::format("a partition has 1 to {} replicas", limits::kMaxReplicas));
   }
+  metadata::SetPartitions create;
+  create.set_name(topic.name);
+  create.set_count(partitions);
+  create.set_replicas(replicas);
+  WALRUS_TRY(plan_first_settings(view, change_of(topic), topic.is_native, defaults, create));
   metadata::Command command;
-  const auto describe = [&](auto& create) {
-    create.set_name(topic.name);
-    create.set_replicas(replicas);
-    create.set_segment_entries(topic.segment_entries);
-    *create.mutable_settings() = topic.settings;
-    add_defaults(defaults, *create.mutable_settings());
-    const metadata::TopicConfigs chosen = with_chosen_retention(view, topic.settings, {});
-    if (topic.configs.empty() && !chosen.empty()) metadata::write_configs(chosen, *create.mutable_configs());
-  };
-  if (topic.rotates_leader && partitions == 1 && topic.configs.empty()) {
-    describe(*command.mutable_create_topic());
+  if (!topic.is_native || partitions > 1 || !topic.configs.empty()) {
+    *command.mutable_set_partitions() = std::move(create);
     return command;
   }
-  metadata::SetPartitions& create = *command.mutable_set_partitions();
-  describe(create);
-  create.set_count(partitions);
-  if (!topic.configs.empty()) {
-    WALRUS_ASSIGN(const metadata::TopicConfigs configs,
-                  checked_configs(topic.configs, replicas, {}, metadata::has_bucket(view)));
-    create.mutable_settings()->MergeFrom(settings_from(configs, defaults));
-    metadata::write_configs(configs, *create.mutable_configs());
-  }
+  metadata::CreateTopic& rotating = *command.mutable_create_topic();
+  rotating.set_name(topic.name);
+  rotating.set_replicas(replicas);
+  rotating.set_segment_entries(create.segment_entries());
+  if (create.has_settings()) *rotating.mutable_settings() = create.settings();
+  if (create.has_configs()) *rotating.mutable_configs() = create.configs();
+  if (create.has_at_creation()) *rotating.mutable_at_creation() = create.at_creation();
   return command;
+}
+
+Status check_same(const View& view, const metadata::TopicInfo& topic, const NewTopic& wanted,
+                  const TopicDefaults& defaults) {
+  WALRUS_ASSIGN(const ConfigChange all, change_of(wanted).with_aliased());
+  WALRUS_ASSIGN(auto asked, checked_configs(all.set, topic.replicas_wanted, topic.configs, metadata::has_bucket(view)));
+  if (wanted.replicas) asked["replicas"] = std::to_string(*wanted.replicas);
+  if (wanted.partitions) asked["partitions"] = std::to_string(*wanted.partitions);
+  metadata::TopicConfigs present = values_of(view, topic, defaults);
+  present["partitions"] = std::to_string(topic.partitions);
+  std::erase_if(asked, [&](const auto& setting) { return present[setting.first] == setting.second; });
+  if (asked.empty()) return {};
+  return fail(ErrorCode::kExists, fmt::format("a topic of this name exists already, with other options: {}",
+                                              fmt::join(std::views::keys(asked), ", ")));
 }
 
 io::Flow<Result<metadata::TopicPtr>> create_topic(Call call, NewTopic topic, TopicDefaults defaults) {
@@ -257,78 +241,71 @@ io::Flow<Result<metadata::TopicPtr>> create_topic(Call call, NewTopic topic, Top
   } else {
     WALRUS_CO_TRY(co_await current_view(call, action, topic.name));
   }
-  if (call.validate_only) {
-    topic.rotates_leader = false;
-    co_return preview(*call.metadata.view(), plan(*call.metadata.view()));
-  }
+  if (call.validate_only) co_return preview(*call.metadata.view(), plan(*call.metadata.view()));
   const Status created = co_await propose(call, plan);
   const metadata::PartitionPtr found = call.metadata.view()->find_partition(topic.name);
   const bool existed = topic.if_missing && found && !created && created.error().code == ErrorCode::kExists;
   if (!existed) WALRUS_CO_TRY(call.audited(created));
+  if (found && found->topic->deleted_at != 0) {
+    co_return fail(ErrorCode::kExists, "a topic of this name is being deleted, and waits for the bucket");
+  }
+  if (found && topic.must_match) WALRUS_CO_TRY(check_same(*call.metadata.view(), *found->topic, topic, defaults));
   // The topic may have been deleted since.
   co_return found ? found->topic : std::make_shared<const metadata::TopicInfo>(metadata::TopicInfo{.name = topic.name});
 }
 
-Result<Command> plan_options(const metadata::TopicInfo& topic, const TopicChange& change, const TopicDefaults& defaults,
-                             bool has_bucket) {
-  Command command;
-  metadata::SetTopicOptions& set = *command.mutable_set_topic_options();
-  set.set_topic_id(topic.id.value());
-  set.set_expected_version(topic.options_version);
-  if (change.configs) {
-    WALRUS_ASSIGN(const metadata::TopicConfigs configs, changed_configs(topic, *change.configs, defaults, has_bucket));
-    *set.mutable_settings() = settings_from(configs, defaults);
-    metadata::write_configs(configs, *set.mutable_configs());
-    return command;
-  }
-  const metadata::TopicSettings& wanted = change.settings;
-  const bool sets_retention =
-      wanted.retention_ms() > 0 || wanted.retention_bytes() > 0 || wanted.retention_records() > 0;
-  const metadata::TopicConfigs configs = configs_of(topic, defaults);
-  const auto policy = configs.find("cleanup.policy");
-  if (sets_retention && policy != configs.end() && !policy->second.contains("delete") && topic.options.compacted &&
-      topic.options.retention_records == 0) {
-    return fail(ErrorCode::kRefused,
-                "retention would delete the newest values of keys; to allow that, first set "
-                "cleanup.policy=compact,delete");
-  }
-  *set.mutable_settings() = change.settings;
-  if (change.segment_entries) set.set_segment_entries(*change.segment_entries);
-  if (change.replicas) {
-    WALRUS_TRY(check_min_insync(topic.effective.min_insync_replicas, *change.replicas));
-    set.set_replicas(*change.replicas);
-  }
-  return command;
-}
-
 io::Flow<Status> alter_topic(Call call, std::string name, TopicChange change, TopicDefaults defaults) {
+  const bool has_options = change.partitions || change.replicas || !change.aliased.empty();
   WALRUS_CO_TRY(co_await current_view(call, change.configs ? Action::kAlterTopicConfigs : Action::kAlterTopic, name));
+  if (change.configs && has_options) WALRUS_CO_TRY(call.authorize(Action::kAlterTopic, name));
+  const auto plan = [&](const View& view) { return plan_alteration(view, name, change, defaults, call.values); };
   if (change.partitions) {
+    const bool has_more = change.replicas || change.configs || !change.aliased.empty();
+    // Partitions cannot be taken away again, so a mistake in the rest must show first.
+    if (const auto rest = has_more ? plan(*call.metadata.view()) : Command(); !rest) {
+      co_return call.audited(Status(fail(rest.error())));
+    }
     const Status grown =
         co_await propose(call, [&](const View& view) { return plan_growth(view, name, *change.partitions); });
-    const bool has_options = change.replicas || change.segment_entries || change.settings.ByteSizeLong() > 0;
-    if (!grown || !has_options) co_return call.audited(grown);
+    if (!grown || !has_more) co_return call.audited(grown);
   }
-  const auto plan = [&](const View& view) { return plan_alteration(view, name, change, defaults); };
-  co_return call.audited(co_await propose(call, plan, OnConflict::kPlanAgain));
+  const Status outcome = co_await propose(call, plan, OnConflict::kPlanAgain);
+  co_return call.audited(outcome);
 }
 
-io::Flow<Status> delete_topic(Call call, std::string name, std::optional<PartitionId> id) {
-  auto plan = [name, id](const View& view) -> Result<Command> {
-    const Result<metadata::TopicPtr> topic = topic_named(view, name);
-    if (!id && !topic) return fail(topic.error());
-    Command command;
-    command.mutable_delete_topic()->set_topic_id((id ? *id : (*topic)->id).value());
-    return command;
-  };
-  return change_cluster(std::move(call), Action::kDeleteTopic, std::move(name), std::move(plan));
+io::Flow<Status> delete_topic(Call call, TopicDeletion deletion, io::Loop& loop) {
+  WALRUS_CO_ASSIGN(const metadata::ViewPtr view, co_await current_view(call, Action::kDeleteTopic, deletion.name));
+  const Result<metadata::TopicPtr> named = topic_named(*view, deletion.name);
+  if (!deletion.id && !named) co_return call.audited(Status(fail(named.error())));
+  const PartitionId id = deletion.id ? *deletion.id : (*named)->id;
+  Command command;
+  command.mutable_delete_topic()->set_topic_id(id.value());
+  const metadata::TopicPtr topic = view->find_topic(id);
+  if (topic && !deletion.skips_backup && !call.validate_only && metadata::deletion_awaits_checkpoint(*view, *topic)) {
+    Command closing = command;
+    closing.mutable_delete_topic()->set_after_checkpoint(true);
+    Status saved = co_await propose(call, fixed_plan(std::move(closing)));
+    if (saved) saved = co_await await_backup(call, id, loop);
+    if (!saved) co_return call.audited(saved);
+  }
+  const Status deleted = co_await propose(call, fixed_plan(std::move(command)));
+  if (deleted && topic && !call.validate_only) log::info("topic {}: deleted, with all its records", topic->name);
+  co_return call.audited(deleted);
 }
 
 io::Flow<Result<Offset>> delete_records(Call call, RecordDeletion deletion) {
-  const auto plan = [&](const View& view) { return plan_trim(view, deletion); };
-  WALRUS_CO_TRY(co_await change_cluster(call, Action::kDeleteRecords, deletion.partition, plan));
-  WALRUS_CO_ASSIGN(const metadata::PartitionPtr partition, partition_named(*call.metadata.view(), deletion.partition));
-  co_return partition->start();
+  WALRUS_CO_ASSIGN(const metadata::ViewPtr before,
+                   co_await current_view(call, Action::kDeleteRecords, deletion.partition));
+  const Status trimmed = co_await propose(call, [&](const View& view) { return plan_trim(view, deletion); });
+  const metadata::PartitionPtr old = before->find_partition(deletion.partition);
+  const metadata::PartitionPtr now = call.metadata.view()->find_partition(deletion.partition);
+  if (old && now && now->id == old->id && now->start() > old->start()) {
+    call.values = {{"start_offset", std::to_string(old->start().value()), std::to_string(now->start().value())}};
+    log::info("topic {}: a trim has deleted the offsets {} to {}", now->name, old->start(), now->start().value() - 1);
+  }
+  WALRUS_CO_TRY(call.audited(trimmed));
+  if (!now) co_return fail(ErrorCode::kTopicNotFound);
+  co_return now->start();
 }
 
 io::Flow<Status> recover_partition(Call call, std::string partition) {

@@ -11,7 +11,9 @@
 #include <vector>
 
 #include "admin/call.h"
+#include "admin/topic_change.h"
 #include "admin/topic_defaults.h"
+#include "io/loop.h"
 
 namespace walrus::admin {
 
@@ -28,11 +30,13 @@ struct NewTopic {
   std::string name;
   std::optional<std::uint32_t> partitions = {};
   std::optional<std::uint32_t> replicas = {};  ///< replicas of each partition, as far as nodes are up
-  std::uint64_t segment_entries = 0;           ///< 0: the default of the nodes
-  metadata::TopicSettings settings = {};
-  metadata::TopicConfigs configs = {};  ///< in Kafka's terms (topic_configs.h); they override `settings`
-  bool rotates_leader = false;          ///< see metadata::TopicInfo; only with one partition and without configs
-  bool if_missing = false;              ///< it is no error if the topic exists
+  metadata::TopicConfigs configs = {};
+  metadata::TopicConfigs aliased = {};  ///< as in TopicChange
+  /// The text protocol or HTTP creates it. It accepts the largest batches, and with one partition and without
+  /// `configs` its leader rotates (metadata::TopicInfo).
+  bool is_native = false;
+  bool if_missing = false;  ///< it is no error if the topic exists
+  bool must_match = false;  ///< with `if_missing`: it is an error all the same if that topic has other settings
 };
 
 /// Kafka keeps its own state in a topic of this name. Walrus does not, and programs that read it shall not find an
@@ -43,29 +47,22 @@ Result<metadata::Command> plan_topic(const metadata::View& view, const NewTopic&
 /// A call that only validates gets the topic as it would be, without an id.
 io::Flow<Result<metadata::TopicPtr>> create_topic(Call call, NewTopic topic, TopicDefaults defaults);
 
-struct ConfigChange {
-  bool replace_all = false;  ///< configs that are not in `set` get their defaults
-  metadata::TopicConfigs set = {};
-  std::vector<std::string> unset = {};
-  metadata::TopicConfigs append = {};    ///< items to add to a list
-  metadata::TopicConfigs subtract = {};  ///< items to take out of a list
-};
-/// What is not given stays as it is.
-struct TopicChange {
-  std::optional<std::uint32_t> partitions = {};  ///< the count afterwards; records stay where they are
-  std::optional<std::uint32_t> replicas = {};
-  std::optional<std::uint64_t> segment_entries = {};
-  metadata::TopicSettings settings = {};
-  std::optional<ConfigChange> configs = {};  ///< instead of all the above
-};
-/// The command that would change the options or configs now.
-Result<metadata::Command> plan_options(const metadata::TopicInfo& topic, const TopicChange& change,
-                                       const TopicDefaults& defaults, bool has_bucket = false);
+/// kExists unless the topic has the settings that `wanted` names.
+Status check_same(const metadata::View& view, const metadata::TopicInfo& topic, const NewTopic& wanted,
+                  const TopicDefaults& defaults);
+
 /// Partitions are added first, and stay if the rest is refused.
 io::Flow<Status> alter_topic(Call call, std::string name, TopicChange change, TopicDefaults defaults);
 
-/// With an `id`, a later topic of the same name is left alone, and it is no error if the topic is gone already.
-io::Flow<Status> delete_topic(Call call, std::string name, std::optional<PartitionId> id);
+struct TopicDeletion {
+  std::string name;
+  /// If set, a later topic of the same name is left alone, and it is no error if the topic is gone already.
+  std::optional<PartitionId> id = {};
+  bool skips_backup = false;
+};
+/// With a bucket, the topic's writes end at once, and it is deleted when a checkpoint has all its records.
+/// kOutcomeUnknown if that takes long; the deletion then follows later.
+io::Flow<Status> delete_topic(Call call, TopicDeletion deletion, io::Loop& loop);
 
 struct RecordDeletion {
   std::string partition;

@@ -7,9 +7,11 @@
 #include <utility>
 
 #include "access/authorizer.h"
+#include "admin/cluster_defaults.h"
+#include "admin/known_configs.h"
+#include "admin/topic_configs.h"
 #include "admin/users.h"
 #include "base/text_encoding.h"
-#include "metadata/state/partitions/topic_settings.h"
 #include "security/scram.h"
 
 namespace walrus::api {
@@ -37,29 +39,11 @@ Json number_or_null(std::uint64_t number) { return number == 0 ? Json(nullptr) :
 
 std::string json_text(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace); }
 
-metadata::TopicSettings settings_from(const protocol::TopicOptions& options) {
-  using Settings = metadata::TopicSettings;
-  Settings settings;
-  if (options.fsync && !options.fsync->policy) settings.set_fsync(Settings::NODE_DEFAULT);
-  if (options.fsync && options.fsync->policy) metadata::write_fsync(*options.fsync->policy, settings);
-  if (options.retention_ms) settings.set_retention_ms(*options.retention_ms);
-  if (options.retention_bytes) settings.set_retention_bytes(*options.retention_bytes);
-  if (options.retention_records) settings.set_retention_records(*options.retention_records);
-  if (options.max_bytes_per_second) settings.set_max_bytes_per_second(*options.max_bytes_per_second);
-  return settings;
-}
-
-Result<admin::TopicChange> change_from(const protocol::TopicOptions& options,
-                                       const std::map<std::string, std::optional<std::string>>& given_configs) {
-  admin::TopicChange change{.partitions = options.partitions,
-                            .replicas = options.replicas,
-                            .segment_entries = options.segment_entries,
-                            .settings = settings_from(options)};
+admin::TopicChange change_from(const protocol::TopicOptions& options,
+                               const std::map<std::string, std::optional<std::string>>& given_configs) {
+  admin::TopicChange change{
+      .partitions = options.partitions, .replicas = options.replicas, .aliased = admin::configs_of_aliases(options)};
   if (given_configs.empty()) return change;
-  if (change.settings.ByteSizeLong() > 0) {
-    return fail(ErrorCode::kInvalidArgument,
-                "give fsync, retention and rate either as options or as configs, not both in one request");
-  }
   admin::ConfigChange& configs = change.configs.emplace();
   for (const auto& [name, value] : given_configs) {
     if (value) {
@@ -69,6 +53,62 @@ Result<admin::TopicChange> change_from(const protocol::TopicOptions& options,
     }
   }
   return change;
+}
+
+admin::NewTopic new_topic(std::string name, const admin::TopicChange& settings) {
+  return {.name = std::move(name),
+          .partitions = settings.partitions,
+          .replicas = settings.replicas,
+          .configs = settings.configs ? settings.configs->set : metadata::TopicConfigs(),
+          .aliased = settings.aliased,
+          .is_native = true};
+}
+
+Json settings_json(const metadata::View& view, const metadata::TopicInfo& topic, const admin::TopicDefaults& defaults) {
+  const auto unset =
+      admin::all_configs(view, {}, topic.replicas_wanted, admin::defaults_of(topic, defaults), topic.inherited);
+  Json rows = Json::array();
+  for (const admin::TopicConfig& config : admin::all_configs(view, topic, defaults)) {
+    const admin::KnownConfig* known = admin::find_config(config.name);
+    const bool acts = known != nullptr && known->effect == admin::KnownConfig::Effect::kActs;
+    if (!acts && config.is_default) continue;
+    const auto by_default = std::ranges::find(unset, config.name, &admin::TopicConfig::name);
+    rows.push_back({{"name", config.name},
+                    {"value", config.value},
+                    {"source", config.source()},
+                    {"is_default", config.is_default},
+                    {"has_effect", acts},
+                    {"default", by_default != unset.end() ? Json(by_default->value) : Json()},
+                    {"description", config.help.documentation}});
+  }
+  return rows;
+}
+
+Json cluster_defaults_json(const metadata::View& view, const admin::TopicDefaults& defaults) {
+  const metadata::TopicInfo next{
+      .replicas_wanted = defaults.replicas, .at_creation = defaults.options(), .inherited = view.cluster_defaults()};
+  Json rows = Json::array();
+  for (Json& row : settings_json(view, next, defaults)) {
+    const admin::KnownConfig* const known = admin::find_config(row["name"].get<std::string>());
+    if (known != nullptr && admin::can_be_cluster_wide(known->help.broker_name)) rows.push_back(std::move(row));
+  }
+  return rows;
+}
+
+Json preview_json(const admin::DeletionPreview& preview) {
+  Json topics = Json::array();
+  for (const admin::DeletionPreview::Topic& topic : preview.topics) {
+    Json groups = Json::array();
+    for (const auto& [name, unread] : topic.unread) groups.push_back({{"name", name}, {"unread", unread}});
+    topics.push_back({{"name", topic.name},
+                      {"records", topic.records},
+                      {"of_records", topic.of_records},
+                      {"uncounted_partitions", topic.uncounted_partitions},
+                      {"begins_compaction", topic.begins_compaction},
+                      {"groups", std::move(groups)}});
+  }
+  return {
+      {"topics", std::move(topics)}, {"unlisted_topics", preview.unlisted_topics}, {"has_bucket", preview.has_bucket}};
 }
 
 Json options_json(const metadata::TopicInfo& topic) {

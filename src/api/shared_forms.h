@@ -9,10 +9,10 @@
 #include <string>
 #include <string_view>
 
+#include "admin/planned_deletions.h"
 #include "admin/topics.h"
 #include "admin/transactions.h"
 #include "base/result.h"
-#include "metadata.pb.h"
 #include "metadata/state/access/access.h"
 #include "metadata/state/view.h"
 #include "protocol/topic_options.h"
@@ -24,10 +24,15 @@ using Json = nlohmann::ordered_json;
 /// Replaces bytes that are not UTF-8.
 std::string json_text(const Json& json);
 
-metadata::TopicSettings settings_from(const protocol::TopicOptions& options);
-/// A config without a value gets its default. kInvalidArgument if options and configs could contradict each other.
-Result<admin::TopicChange> change_from(const protocol::TopicOptions& options,
-                                       const std::map<std::string, std::optional<std::string>>& given_configs);
+/// A config without a value gets its default.
+admin::TopicChange change_from(const protocol::TopicOptions& options,
+                               const std::map<std::string, std::optional<std::string>>& given_configs);
+admin::NewTopic new_topic(std::string name, const admin::TopicChange& settings);
+/// All settings that have an effect, and any others that are set.
+Json settings_json(const metadata::View& view, const metadata::TopicInfo& topic, const admin::TopicDefaults& defaults);
+/// The settings that can have a cluster-wide default, as a topic that this node creates now would have them.
+Json cluster_defaults_json(const metadata::View& view, const admin::TopicDefaults& defaults);
+Json preview_json(const admin::DeletionPreview& preview);
 Json options_json(const metadata::TopicInfo& topic);
 Json compaction_json(const metadata::PartitionInfo& partition);
 Json segment_json(const metadata::SegmentInfo& segment);

@@ -246,14 +246,6 @@ void Broker::register_producer(std::string_view name, const ProducerStamp& after
 
 Status Broker::check_accepting() { return accepts() ? Status() : fail(refusal()); }
 
-admin::TopicDefaults Broker::topic_defaults() const {
-  return {.replicas = options_.replication_factor,
-          .fsync = options_.fsync,
-          .partitions = options_.partitions,
-          .retention_ms = options_.retention_ms,
-          .retention_bytes = options_.retention_bytes};
-}
-
 bool Broker::accepts() {
   // Called for every request, so the view is checked only until the first one has arrived.
   if (!in_cluster_) in_cluster_ = metadata_.view()->version() != 0;

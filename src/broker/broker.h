@@ -15,7 +15,6 @@
 #include <unordered_set>
 #include <vector>
 
-#include "admin/topic_defaults.h"
 #include "broker/compressor.h"
 #include "broker/known_partition.h"
 #include "broker/leader_balance.h"
@@ -27,6 +26,7 @@
 #include "broker/put_batch.h"
 #include "broker/requests.h"
 #include "broker/shard_directory.h"
+#include "broker/topic_defaults.h"
 #include "cursors/cursor_flusher.h"
 #include "io/admission.h"
 #include "io/flow_set.h"
@@ -83,7 +83,7 @@ class Broker {
   metadata::MetadataClient& metadata() { return metadata_; }
   /// Writes and GETs are counted here by the broker; other reads by the front end, which knows what it has sent.
   Counters& counters() { return *options_.counters; }
-  admin::TopicDefaults topic_defaults() const;
+  admin::TopicDefaults topic_defaults() const { return topic_defaults_of(options_); }
 
   /// Handles a message from another node (message_address.h) about a partition of any shard of this node.
   void handle(NodeId from, io::Message message, io::Reply reply) {

@@ -12,7 +12,7 @@ namespace {
 io::Flow<Status> create_and_append(Broker& broker, std::string partition, std::string batch) {
   WALRUS_CO_TRY(co_await admin::create_topic(
       admin::Call::of_node(broker.metadata()),
-      {.name = partition, .partitions = 1, .rotates_leader = true, .if_missing = true}, broker.topic_defaults()));
+      {.name = partition, .partitions = 1, .is_native = true, .if_missing = true}, broker.topic_defaults()));
   WALRUS_CO_TRY(co_await io::completion<Result<Offset>>([&](auto done) {
     broker.write(partition, {.bytes = std::move(batch), .conditions = {.records = 1}, .done = std::move(done)});
     broker.flush();

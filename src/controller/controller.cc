@@ -23,6 +23,7 @@
 #include "metadata/scan.h"
 #include "metadata/state/backup/backup.h"
 #include "metadata/state/backup/backup_claims.h"
+#include "metadata/state/partitions/topic_settings.h"
 #include "peer.pb.h"
 
 namespace walrus::controller {
@@ -279,19 +280,32 @@ io::Flow<> Controller::retain(metadata::ViewPtr view) {
   next_retention_ = loop_.now() + std::max<io::Duration>(kRetentionInterval, view->scan_interval());
   std::size_t trims_left = std::max(kTrimsAtATime, view->partition_count() / 40);
   const std::int64_t now_ms = loop_.wall_ms();
+  if (topic_defaults_ && view->has(metadata::Feature::kChosenSettings) && view->has_unmigrated_topics()) {
+    metadata::Command migration;
+    *migration.mutable_migrate_topic_settings()->mutable_node_defaults() = metadata::to_settings(*topic_defaults_);
+    propose(std::move(migration));
+  }
   CleaningPlanner cleaning(*view, time_.passed());
+  bool needs_checkpoint = false;
   co_await metadata::scan_partitions(loop_, view, [&](const metadata::PartitionInfo& partition) {
     if (auto trim = trims_left > 0 ? plan_trim(*view, partition, time_.passed()) : std::nullopt) {
-      log::debug("topic {}: trimming the records before {}", partition.name, trim->trim_topic().before());
       --trims_left;
       // Its retention may have been raised during the scan.
       const metadata::PartitionPtr now = metadata_.view()->find_partition(partition.id);
-      if (now && now->topic == partition.topic) propose(*std::move(trim));
+      if (now && now->topic == partition.topic) propose(*trim, trim_text(partition, trim->trim_topic()));
     }
-    if (!cleaning_paused_) cleaning.add(partition);
+    if (auto deletion = plan_deletion(*view, partition)) {
+      propose(*std::move(deletion), fmt::format("topic {}: deleted, with all its records", partition.name));
+    }
+    needs_checkpoint = needs_checkpoint || needs_checkpoint_request(*view, partition, time_.passed());
+    if (!cleaning_paused_ && !cleaning_awaits_checkpoint(*view, *partition.topic)) cleaning.add(partition);
     log_future_records(partition, now_ms);
   });
   for (metadata::Command& command : cleaning.take_commands()) propose(std::move(command));
+  if (!needs_checkpoint) co_return;
+  metadata::Command request;
+  request.mutable_change_backup()->set_request_checkpoint(true);
+  propose(std::move(request));
 }
 
 void Controller::abort_timed_out(const metadata::View& view) {
@@ -352,10 +366,13 @@ void Controller::log_losses(const metadata::View& view) {
   logged_losses_ = view.lost_segments();
 }
 
-void Controller::propose(metadata::Command command) {
+void Controller::propose(metadata::Command command, std::string log_line) {
   ++proposals_in_flight_;
   metadata_.propose(std::move(command),
-                    guard_.wrap([this](const Result<metadata::Applied>&) { --proposals_in_flight_; }));
+                    guard_.wrap([this, line = std::move(log_line)](const Result<metadata::Applied>& applied) {
+                      --proposals_in_flight_;
+                      if (!line.empty() && metadata::outcome_of(applied)) log::info("{}", line);
+                    }));
 }
 
 }  // namespace walrus::controller

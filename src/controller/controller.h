@@ -70,6 +70,8 @@ class Controller {
   void watch_excess(std::function<std::uint64_t()> excess_bytes) { excess_bytes_ = std::move(excess_bytes); }
   /// Before start().
   void set_retention_times(metadata::RetentionTimes times) { retention_times_ = times; }
+  /// Before start(). With the node's defaults, the controller migrates the settings of older topics.
+  void set_topic_defaults(const metadata::TopicOptions& defaults) { topic_defaults_ = defaults; }
   void start();
   /// While paused, the controller begins no pass of compaction (cleaning_plan.h).
   void pause_cleaning(bool paused) { cleaning_paused_ = paused; }
@@ -101,7 +103,8 @@ class Controller {
   void propose_evictions(const metadata::View& view, std::vector<metadata::Command> commands);
   void log_losses(const metadata::View& view);
   void log_future_records(const metadata::PartitionInfo& partition, std::int64_t now_ms);
-  void propose(metadata::Command command);
+  /// `log_line` is logged if the command takes effect.
+  void propose(metadata::Command command, std::string log_line = {});
 
   io::Loop& loop_;
   io::Transport& transport_;
@@ -139,6 +142,7 @@ class Controller {
   io::TimePoint next_retention_{};
   io::TimePoint next_timeouts_{};
   metadata::RetentionTimes retention_times_;
+  std::optional<metadata::TopicOptions> topic_defaults_;
   std::function<std::uint64_t()> excess_bytes_;
   io::TimePoint next_eviction_{};
   std::optional<metadata::Version> eviction_due_since_;  // set while an eviction waits for a claim of the timeline

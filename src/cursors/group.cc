@@ -20,7 +20,11 @@ std::unexpected<Error> refuse_lease() {
 }  // namespace
 
 Group::Group(std::shared_ptr<const GroupContext> context, std::string name, const metadata::GroupInfo& stored)
-    : context_(std::move(context)), name_(std::move(name)), record_(context_->loop, stored), reads_(stored.reads) {}
+    : context_(std::move(context)),
+      name_(std::move(name)),
+      record_(context_->loop, stored),
+      reads_(stored.reads),
+      active_minutes_(stored.active_minutes) {}
 
 Group::~Group() = default;
 
@@ -243,6 +247,12 @@ void Group::trim(Offset start) {
   if (work_) work_->trim(start);
 }
 
+void Group::reset(Offset start, GroupDone done) {
+  if (Status status = usable(); !status) return done(fail(status.error()));
+  active_minutes_ = 0;
+  seek(start, std::move(done));
+}
+
 void Group::forget(GroupDone done) {
   if (frozen_) return done(fail(ErrorCode::kNotLeader));
   record_.begin_deletion();
@@ -274,12 +284,23 @@ void Group::end() {
 
 // Raft.
 
+void Group::write_activity(metadata::CommitCursors::Position& to) {
+  const io::TimePoint now = context_->loop.turn_time();
+  const bool has_advanced = position() > record_.stored().offset;
+  if (has_advanced && active_minutes_ < metadata::GroupInfo::kMinutesOfUse && now >= next_active_minute_) {
+    ++active_minutes_;
+    next_active_minute_ = now + std::chrono::minutes(1);
+  }
+  if (context_->view()->has(metadata::Feature::kOneGroupName)) to.set_active_minutes(active_minutes_);
+}
+
 void Group::write(metadata::CommitCursors::Position& to) {
   to.set_topic_id(context_->partition.value());
   to.set_epoch(context_->epoch.value());
   to.set_group(name_);
   to.set_offset(position().value());
   to.set_reads(reads_);
+  if (name_ == metadata::kSharedGroup) write_activity(to);
   if (work_) work_->write(to);
   record_.write(to);
 }

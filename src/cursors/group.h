@@ -60,6 +60,8 @@ class Group : public std::enable_shared_from_this<Group> {
 
   /// Records before `start` were deleted.
   void trim(Offset start);
+  /// For the shared cursor, which always exists: makes it as if nobody had used it.
+  void reset(Offset start, GroupDone done);
   /// There may be more to read. Cheap when no read is parked.
   void wake();
   bool has_parked_reads() const { return !parked_.empty(); }
@@ -114,6 +116,7 @@ class Group : public std::enable_shared_from_this<Group> {
   void commit(Offset offset, GroupDone done);
   void seek(Offset offset, GroupDone done);
   void forget(GroupDone done);
+  void write_activity(metadata::CommitCursors::Position& to);
 
   const std::shared_ptr<const GroupContext> context_;
   const std::string name_;
@@ -124,7 +127,9 @@ class Group : public std::enable_shared_from_this<Group> {
   ParkedReads parked_;
   io::TimePoint used_at_;
   io::TimePoint next_renewal_;
-  bool reads_;           // as in metadata::GroupInfo
+  bool reads_;                   // as in metadata::GroupInfo
+  std::uint8_t active_minutes_;  // as there
+  io::TimePoint next_active_minute_ = io::TimePoint::min();
   bool waking_ = false;  // wake() is posted
   bool frozen_ = false;
 };

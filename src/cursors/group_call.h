@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -38,6 +39,8 @@ struct GroupCall {
   std::chrono::milliseconds wait = {};  ///< how long Read, Lease and Watch wait for a record, if there is none
   /// For Read and Lease: the client that waits; at the leader, the node that asks for it.
   std::shared_ptr<const Requester> reader = {};
+  /// For Seek and Forget, where a cursor and a consumer group of an earlier version share the name: which is meant.
+  std::optional<bool> of_kafka = {};
 
   template <class... Verbs>
   bool is() const {

@@ -225,12 +225,14 @@ void write_call(const GroupCall& call, peer::Group& to) {
   to.set_verb(static_cast<std::uint32_t>(call.verb.index() + 1));
   to.set_group(call.group);
   to.set_wait_ms(static_cast<std::uint32_t>(call.wait.count()));
+  if (call.of_kafka) to.set_of_kafka(*call.of_kafka);
   std::visit(VerbWriter(to), call.verb);
 }
 
 Result<GroupCall> read_call(const peer::Group& from) {
   WALRUS_ASSIGN(GroupVerb verb, read_verb(from));
   GroupCall call{.verb = std::move(verb), .group = from.group(), .wait = std::chrono::milliseconds(from.wait_ms())};
+  if (from.has_of_kafka()) call.of_kafka = from.of_kafka();
   if (call.delivers() && (from.records() == 0 || from.bytes() == 0)) return out_of_bounds();
   if (call.wait > limits::kMaxReadWait) return out_of_bounds();
   return call;

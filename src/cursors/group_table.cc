@@ -16,6 +16,13 @@ namespace {
 
 constexpr auto kIdleShareQueueTime = std::chrono::minutes(1);
 
+/// The offset to which the call moves or creates its group; 0 if it has none.
+Offset target_of(const GroupCall& call) {
+  if (const auto* const share = call.as<verbs::Share>()) return share->offset;
+  const auto* const seek = call.as<verbs::Seek>();
+  return seek != nullptr ? seek->offset : Offset();
+}
+
 }  // namespace
 
 GroupTable::GroupTable(GroupContext context, metadata::MetadataClient& metadata)
@@ -93,30 +100,51 @@ Status GroupTable::admit(const std::string& name, bool is_shared, const metadata
 
 void GroupTable::execute(const GroupCall& call, GroupDone done) {
   if (call.is<verbs::List>()) return done(GroupResponse{.groups = list()});
-  if (call.group == metadata::kSharedGroup && !call.is<verbs::Read, verbs::Commit, verbs::Seek>()) {
-    return done(fail(ErrorCode::kInvalidArgument, "the group of GET stays what it is"));
-  }
   const metadata::ViewPtr view = metadata_.view();
-  if (!groups_.contains(call.group) && is_for_kafka_group(*view, context_->partition, call)) {
-    const metadata::PartitionPtr partition = view->find_partition(context_->partition);
-    const bool of_text_clients = partition && view->groups(*partition)->contains(call.group);
-    if (!of_text_clients) {
-      return change_kafka_group(metadata_, context_->loop, context_->partition, call, std::move(done));
+  const metadata::PartitionPtr partition = view->find_partition(context_->partition);
+  if (!partition) return done(fail(ErrorCode::kTopicNotFound));
+  if (call.group == metadata::kSharedGroup) {
+    if (call.is<verbs::Forget>()) return shared_->reset(partition->start(), std::move(done));
+    if (!call.is<verbs::Read, verbs::Commit, verbs::Seek>()) {
+      return done(fail(ErrorCode::kInvalidArgument, "the group of GET stays what it is"));
     }
+  } else if (means_kafka_group(*view, *partition, call)) {
+    return change_kafka_group(metadata_, context_->loop, *partition, context_->records.high_watermark(), call,
+                              std::move(done));
+  }
+  if (const auto kept = offset_needed_by_twin(*view, *partition, call)) {
+    return change_kafka_group(metadata_, context_->loop, *partition, *kept,
+                              {.verb = verbs::Seek{*kept}, .group = call.group}, std::move(done));
   }
   if (call.is_of_share_member() && !exists(call.group)) return done(fail(ErrorCode::kNotFound, "no such work queue"));
-  const verbs::Share* const share = call.as<verbs::Share>();
-  if (const Offset end = context_->records.high_watermark(); share != nullptr && share->offset > end) {
+  if (const Offset end = context_->records.high_watermark(); target_of(call) > end) {
     return done(fail(ErrorCode::kOffsetOutOfRange, fmt::format("the topic ends at {}", end)));
+  }
+  if (call.of_kafka && !exists(call.group)) {
+    if (call.is<verbs::Forget>()) return done(GroupResponse());
+    return done(fail(ErrorCode::kNotFound, "no cursor has this name"));
   }
   const auto group = find_or_open(call);
   if (!group) return done(fail(group.error()));
   const verbs::Seek* const seek = call.as<verbs::Seek>();
   if (seek == nullptr) return (*group)->execute(call, std::move(done));
   // A group is told of a trim once, so it must not move back into deleted records later.
-  const metadata::PartitionPtr partition = metadata_.view()->find_partition(context_->partition);
-  const Offset offset = partition ? std::max(seek->offset, partition->start()) : seek->offset;
-  (*group)->execute({.verb = verbs::Seek{offset}, .group = call.group}, std::move(done));
+  (*group)->execute({.verb = verbs::Seek{std::max(seek->offset, partition->start())}, .group = call.group},
+                    std::move(done));
+}
+
+bool GroupTable::means_kafka_group(const metadata::View& view, const metadata::PartitionInfo& partition,
+                                   const GroupCall& call) {
+  if (!is_for_kafka_group(view, partition.id, call)) return call.of_kafka.value_or(false);
+  const auto open = groups_.find(call.group);
+  if (open != groups_.end() && metadata::is_taken_over(view, partition, call.group)) {
+    groups_.extract(open).mapped()->end();
+    return call.of_kafka.value_or(true);
+  }
+  if (call.of_kafka) return *call.of_kafka;
+  if (!exists(call.group)) return true;
+  const metadata::GroupInfo* const stored = view.groups(partition)->find(call.group);
+  return call.is<verbs::Seek>() && stored != nullptr && stored->is_unread();
 }
 
 GroupList GroupTable::list() const {
@@ -128,7 +156,10 @@ GroupList GroupTable::list() const {
     for (const auto& [name, group] : *stored) rows[name] = {std::max(group.offset, start), group.offset};
   }
   for (const auto& [name, group] : groups_) {
-    if (!group->record().deleted()) rows[name] = {group->position(), group->record().stored().offset};
+    if (group->record().deleted() || (partition && metadata::is_taken_over(*metadata_.view(), *partition, name))) {
+      continue;
+    }
+    rows[name] = {group->position(), group->record().stored().offset};
   }
   const Offset end = context_->records.high_watermark();
   GroupList list;

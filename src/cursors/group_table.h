@@ -48,6 +48,8 @@ class GroupTable {
 
  private:
   std::shared_ptr<const GroupContext> completed(GroupContext context);
+  /// Whether the call goes to a consumer group. Unloads a cursor that such a group has taken over.
+  bool means_kafka_group(const metadata::View& view, const metadata::PartitionInfo& partition, const GroupCall& call);
   bool exists(const std::string& name) const;
   /// A new group starts where its share group says, or at the first record.
   Result<std::shared_ptr<Group>> find_or_open(const GroupCall& call);

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -48,16 +49,36 @@ bool is_for_kafka_group(const metadata::View& view, PartitionId partition, const
   return moves && found && group->reads_all_partitions_of(found->topic->id);
 }
 
-void change_kafka_group(metadata::MetadataClient& metadata, io::Loop& loop, PartitionId partition,
-                        const GroupCall& call, GroupDone done) {
+std::optional<Offset> offset_needed_by_twin(const metadata::View& view, const metadata::PartitionInfo& partition,
+                                            const GroupCall& call) {
+  if (call.of_kafka != false || !call.is<verbs::Forget>() || !view.has(metadata::Feature::kOneGroupName)) {
+    return std::nullopt;
+  }
+  const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, call.group);
+  const metadata::GroupInfo* const cursor = view.groups(partition)->find(call.group);
+  if (!group || cursor == nullptr || cursor->of_share_group() || group->positions.find(partition.id) != nullptr) {
+    return std::nullopt;
+  }
+  return std::ranges::count(*group->topics, partition.topic->id) > 0 ? std::optional(cursor->offset) : std::nullopt;
+}
+
+Status check_kind(const metadata::View& view, const GroupCall& call) {
+  if (!call.of_kafka.value_or(false) || view.has(metadata::Feature::kOneGroupName)) return {};
+  return fail(ErrorCode::kUnsupported, "the kind of a group can be chosen once all nodes are upgraded");
+}
+
+void change_kafka_group(metadata::MetadataClient& metadata, io::Loop& loop, const metadata::PartitionInfo& partition,
+                        Offset end, const GroupCall& call, GroupDone done) {
   const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(*metadata.view(), call.group);
   const bool forget = call.is<verbs::Forget>();
-  if (group == nullptr || !call.is<verbs::Seek, verbs::Forget>()) {
+  if (group == nullptr) return done(fail(ErrorCode::kNotFound, "no group of Kafka clients has this name"));
+  if (!call.is<verbs::Seek, verbs::Forget>()) {
     return done(fail(ErrorCode::kRefused, fmt::format("{} is a group of Kafka clients: only they read with it, SEEK "
                                                       "and FORGET work while it has no members",
                                                       call.group)));
   }
-  const Offset offset = forget ? Offset() : call.as<verbs::Seek>()->offset;
+  const Offset offset = forget ? Offset() : std::max(call.as<verbs::Seek>()->offset, partition.start());
+  if (offset > end) return done(fail(ErrorCode::kOffsetOutOfRange, fmt::format("the topic ends at {}", end)));
   metadata::Command command;
   metadata::CommitOffsets::Change& change = *command.mutable_commit_offsets()->add_changes();
   change.set_group(call.group);
@@ -65,7 +86,7 @@ void change_kafka_group(metadata::MetadataClient& metadata, io::Loop& loop, Part
   change.set_if_empty(true);
   change.set_time_ms(loop.wall_ms());
   metadata::CommitOffsets::Position& position = *change.add_positions();
-  position.set_log(partition.value());
+  position.set_log(partition.id.value());
   position.set_offset(offset.value());
   position.set_leader_epoch(-1);
   position.set_forget(forget);

@@ -2,10 +2,11 @@
 // moves one, and FORGET deletes its position in the partition, while it has no members. Only Kafka clients read with
 // them.
 //
-// A text group has priority over a consumer group of its name. Loop thread only.
+// Loop thread only.
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string_view>
 
 #include "cursors/group_call.h"
@@ -23,8 +24,16 @@ void add_queue_type(const metadata::View& view, const metadata::PartitionInfo& p
 /// The call names a consumer group with a position in the partition, or moves one that add_kafka_groups() lists.
 bool is_for_kafka_group(const metadata::View& view, PartitionId partition, const GroupCall& call);
 
-/// Executes SEEK and FORGET; all other calls are refused.
-void change_kafka_group(metadata::MetadataClient& metadata, io::Loop& loop, PartitionId partition,
-                        const GroupCall& call, GroupDone done);
+/// If the call deletes the cursor of twins, and the consumer group has no offset of its own in the partition: the
+/// cursor's offset, at which that group starts.
+std::optional<Offset> offset_needed_by_twin(const metadata::View& view, const metadata::PartitionInfo& partition,
+                                            const GroupCall& call);
+
+/// kUnsupported if the call has GroupCall::of_kafka, and a leader of an earlier version may ignore that.
+Status check_kind(const metadata::View& view, const GroupCall& call);
+
+/// Executes SEEK and FORGET; all other calls are refused. The partition has records up to `end`.
+void change_kafka_group(metadata::MetadataClient& metadata, io::Loop& loop, const metadata::PartitionInfo& partition,
+                        Offset end, const GroupCall& call, GroupDone done);
 
 }  // namespace walrus::cursors

@@ -13,6 +13,9 @@ constexpr Action kLoginOnly = Action::kListTopics;
 constexpr std::string_view kTopicParameters =
     "partitions replicas segment_entries fsync retention_ms retention_bytes retention_records max_bytes_per_second "
     "configs";
+constexpr std::string_view kTopicChangeParameters =
+    "partitions replicas segment_entries fsync retention_ms retention_bytes retention_records max_bytes_per_second "
+    "configs dry_run";
 constexpr std::string_view kAclParameters = "user operation resource name prefixed host deny";
 
 constexpr Route kRoutes[] = {
@@ -31,15 +34,17 @@ constexpr Route kRoutes[] = {
     {"DELETE", "/v1/nodes/{node}/drain", set_draining, kFull, Action::kAlterCluster},
     {"GET", "/v1/connections", list_connections, kStatus, Action::kDescribeCluster, "q topic max"},
     {"DELETE", "/v1/nodes/{node}/connections/{id}", close_connection, kFull, Action::kAlterCluster},
+    {"GET", "/v1/defaults", get_defaults, kStatus, Action::kDescribeCluster},
+    {"PATCH", "/v1/defaults", alter_defaults, kFull, Action::kAlterClusterConfigs, "configs dry_run"},
     {"GET", "/v1/topics", list_topics, kStatus, kLoginOnly, "q sort skip max"},
     {"GET", "/v1/topics/{topic}", get_topic, kStatus, Action::kDescribeTopic},
     {"PUT", "/v1/topics/{topic}", create_topic, kFull, Action::kEnsureTopic, kTopicParameters},
-    {"PATCH", "/v1/topics/{topic}", alter_topic, kFull, kLoginOnly, kTopicParameters},
-    {"DELETE", "/v1/topics/{topic}", delete_topic, kFull, Action::kDeleteTopic},
+    {"PATCH", "/v1/topics/{topic}", alter_topic, kFull, kLoginOnly, kTopicChangeParameters},
+    {"DELETE", "/v1/topics/{topic}", delete_topic, kFull, Action::kDeleteTopic, "no_backup dry_run"},
     {"GET", "/v1/topics/{topic}/partitions", list_partitions, kStatus, Action::kDescribeTopic, "skip max"},
     {"GET", "/v1/topics/{topic}/segments", list_segments, kStatus, Action::kDescribeTopic, "partition before max"},
     {"GET", "/v1/topics/{topic}/timeline", get_timeline, kStatus, Action::kDescribeTopic, "partition"},
-    {"POST", "/v1/topics/{topic}/trim", trim_partition, kFull, Action::kDeleteRecords, "partition before"},
+    {"POST", "/v1/topics/{topic}/trim", trim_partition, kFull, Action::kDeleteRecords, "partition before dry_run"},
     {"POST", "/v1/topics/{topic}/fence", fence_partition, kFull, Action::kWrite, "partition token"},
     {"POST", "/v1/topics/{topic}/recover", recover_partition, kFull, Action::kAlterCluster, "partition lose_data"},
     {"POST", "/v1/topics/{topic}/records", write_records, kFull, Action::kWrite,
@@ -52,8 +57,9 @@ constexpr Route kRoutes[] = {
     {"GET", "/v1/topics/{topic}/groups/{group}", get_group, kStatus, Action::kDescribeTopic, "kind"},
     {"PUT", "/v1/topics/{topic}/groups/{group}", configure_queue, kFull, Action::kReadInGroup,
      "partition visible tries delay inflight dead"},
-    {"DELETE", "/v1/topics/{topic}/groups/{group}", delete_group, kFull, Action::kDeleteCursor},
-    {"POST", "/v1/topics/{topic}/groups/{group}/seek", seek_group, kFull, Action::kReadInGroup, "partition to dry_run"},
+    {"DELETE", "/v1/topics/{topic}/groups/{group}", delete_group, kFull, Action::kDeleteCursor, "kind"},
+    {"POST", "/v1/topics/{topic}/groups/{group}/seek", seek_group, kFull, Action::kReadInGroup,
+     "partition to kind dry_run"},
     {"POST", "/v1/topics/{topic}/groups/{group}/read", read_in_group, kFull, Action::kReadInGroup,
      "partition max bytes wait commit", RequestClass::kRead},
     {"POST", "/v1/topics/{topic}/groups/{group}/commit", commit_position, kFull, Action::kReadInGroup,

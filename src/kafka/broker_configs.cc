@@ -12,6 +12,7 @@
 #include "base/memory_pools.h"
 #include "consumer_groups/group_members.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/partitions/resolved_settings.h"
 
 namespace walrus::kafka {
 
@@ -73,8 +74,13 @@ std::vector<admin::TopicConfig> broker_configs(const Context& context) {
   return configs;
 }
 
+bool is_hidden(const admin::TopicConfig& config) {
+  return metadata::is_walrus_config(config.name) && config.source() == "default";
+}
+
 ConfigSource source_of(const admin::TopicConfig& config, ConfigSource if_set) {
   if (config.is_cluster_wide) return ConfigSource::kCluster;
+  if (config.is_of_creation) return ConfigSource::kNode;
   return config.is_default ? ConfigSource::kDefault : if_set;
 }
 

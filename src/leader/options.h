@@ -26,6 +26,7 @@ struct LeaderOptions {
   std::uint32_t partitions = 1;
   std::uint64_t retention_ms = 0;
   std::uint64_t retention_bytes = 0;
+  std::uint32_t max_message_bytes = 0;  ///< of a Kafka client's batch; 0: the protocol's limit
   /// Records after which a segment is rolled, unless the topic has a limit of its own.
   std::uint64_t segment_entries = limits::kMaxSegmentEntries;
   /// The store's policy. A topic created through this node gets it, unless its client asked for another one.

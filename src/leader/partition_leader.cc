@@ -8,7 +8,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "leader/resume_segment.h"
-#include "metadata/state/mirrors/mirrors.h"
+#include "leader/writer_check.h"
 #include "metadata/state/partitions/known_end.h"
 #include "peer.pb.h"
 #include "storage/record_batch.h"
@@ -99,8 +99,8 @@ Status PartitionLeader::append(std::string& batch, const AppendConditions& condi
   }
   if (state_ != State::kLeading) return fail(ErrorCode::kNotLeader);
   if (missing_records_) return fail(*missing_records_);
-  if (conditions.mirrored == topic_->mirror.empty()) return fail(metadata::wrong_writer(*topic_));
-  if (conditions.mirrored) policy_.note_gap(conditions.records - storage::record_count(batch));
+  WALRUS_TRY(check_writer(*topic_, conditions.mirrored, batch));
+  if (conditions.mirrored) policy_.note_copy(batch, conditions.records, segment_.times(), context_.loop.wall_ms());
   if (conditions.conditional()) {
     WALRUS_ASSIGN(const bool handled, conditional_.refuse_or_deduplicate(conditions, done));
     if (handled) return {};

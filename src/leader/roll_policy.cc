@@ -8,6 +8,7 @@
 #include "base/refusal_log.h"
 #include "io/random.h"
 #include "metadata/state/budget.h"
+#include "storage/record_batch.h"
 
 namespace walrus::leader {
 namespace {
@@ -54,12 +55,26 @@ void RollPolicy::follow_budget(const metadata::View& view, PartitionId partition
                               : "the metadata has no room for many more (--metadata-bytes)"));
 }
 
+void RollPolicy::note_copy(std::string_view batch, std::uint64_t offsets, std::optional<storage::TimeRange> times,
+                           std::int64_t now_ms) {
+  const auto header = storage::parse_batch_header(batch);
+  if (header && times && !scarce_ && times->first_ms > 0 && header->max_timestamp_ms <= now_ms &&
+      header->max_timestamp_ms > times->first_ms) {
+    // Records that are older than the retention are all due at once.
+    const bool is_retained = std::cmp_less(now_ms - header->max_timestamp_ms, options_.retention_ms);
+    const std::int64_t span_ms = header->max_timestamp_ms - times->first_ms;
+    spans_too_long_ = spans_too_long_ || (is_retained && has_share(span_ms, options_.retention_ms, kMinRolledMs));
+  }
+  note_gap(offsets - storage::record_count(batch));
+}
+
 void RollPolicy::set_limits() {
   using std::chrono::milliseconds;
   constexpr milliseconds kScarceMaxLag = std::chrono::minutes(1);
   max_records_ =
       scarce_ ? limits::kMaxSegmentEntriesSetting : std::min(own_records_ + gaps_, limits::kMaxSegmentEntriesSetting);
   max_bytes_ = scarce_ ? std::max<std::uint64_t>(own_bytes_, limits::kSegmentBytes) : own_bytes_;
+  if (spans_too_long_) max_bytes_ = 0;
   max_age_ = scarce_ ? std::max(own_age_, limits::kSegmentAge) : own_age_;
   if (options_.compacted) max_age_ = std::min(max_age_, scarce_ ? std::max(max_lag_, kScarceMaxLag) : max_lag_);
 }

@@ -4,9 +4,12 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
+#include <string_view>
 
 #include "base/limits.h"
 #include "metadata/state/view.h"
+#include "storage/segment.h"
 
 namespace walrus::leader {
 
@@ -50,6 +53,11 @@ class RollPolicy {
     set_limits();
   }
 
+  /// Before a mirror's batch of `offsets` offsets is appended to a segment with `times`. A segment of a backlog spans
+  /// as much time as one that is written now, so that retention can delete its records when the source does.
+  void note_copy(std::string_view batch, std::uint64_t offsets, std::optional<storage::TimeRange> times,
+                 std::int64_t now_ms);
+
   /// How full the segment would be with `records` records: kNotFull as long as they all fit.
   Fullness by_records(std::uint64_t records) const {
     if (records <= max_records_) return Fullness::kNotFull;
@@ -88,6 +96,7 @@ class RollPolicy {
   std::uint64_t max_bytes_ = 0;
   std::chrono::milliseconds max_age_ = {};
   bool transactional_ = false;
+  bool spans_too_long_ = false;
 };
 
 }  // namespace walrus::leader

@@ -7,6 +7,7 @@
 #include "admin/mirrored_options.h"
 #include "admin/mirrors.h"
 #include "admin/topic_configs.h"
+#include "metadata/state/partitions/resolved_settings.h"
 #include "mirror/source_connection.h"
 
 namespace walrus::mirror {
@@ -35,7 +36,7 @@ Result<CopiedConfigs> copied_configs(const SourceConfigs& described, const metad
   }
   CopiedConfigs copied;
   for (const auto& config : described.configs) {
-    if (!config.value) continue;
+    if (!config.value || metadata::is_walrus_config(config.name)) continue;  // see admin::kOptionsConfig
     const bool is_set = config.source == kafka::ConfigSource::kTopic;
     const admin::KnownConfig* const known = admin::find_config(config.name);
     const bool is_local = admin::is_local_config(config.name);
@@ -60,21 +61,21 @@ Result<CopiedConfigs> copied_configs(const SourceConfigs& described, const metad
 
 std::vector<std::string_view> keep_at_least(const metadata::TopicConfigs& source, metadata::TopicConfigs& copy,
                                             const admin::TopicDefaults& defaults) {
-  const metadata::TopicSettings there = admin::settings_from(source, defaults);
-  const metadata::TopicSettings here = admin::settings_from(copy, defaults);
-  const bool compacted = there.compacted() && here.compacted();
-  const std::uint64_t ms = admin::longer_retention(there.retention_ms(), here.retention_ms());
-  const std::uint64_t bytes = admin::longer_retention(there.retention_bytes(), here.retention_bytes());
-  if (compacted != here.compacted() || ms != here.retention_ms() || bytes != here.retention_bytes()) {
+  const metadata::TopicOptions there = admin::options_from(source, defaults);
+  const metadata::TopicOptions here = admin::options_from(copy, defaults);
+  const bool compacted = there.compacted && here.compacted;
+  const std::uint64_t ms = admin::longer_retention(there.retention_ms, here.retention_ms);
+  const std::uint64_t bytes = admin::longer_retention(there.retention_bytes, here.retention_bytes);
+  if (compacted != here.compacted || ms != here.retention_ms || bytes != here.retention_bytes) {
     const std::string compacting_policy = ms == 0 && bytes == 0 ? "compact" : "compact,delete";
     copy["cleanup.policy"] = compacted ? compacting_policy : "delete";
     copy["retention.ms"] = retention_text(ms);
     copy["retention.bytes"] = retention_text(bytes);
   }
   std::vector<std::string_view> keeping_more;
-  if (compacted != there.compacted()) keeping_more.emplace_back("cleanup.policy");
-  if (ms != there.retention_ms()) keeping_more.emplace_back("retention.ms");
-  if (bytes != there.retention_bytes()) keeping_more.emplace_back("retention.bytes");
+  if (compacted != there.compacted) keeping_more.emplace_back("cleanup.policy");
+  if (ms != there.retention_ms) keeping_more.emplace_back("retention.ms");
+  if (bytes != there.retention_bytes) keeping_more.emplace_back("retention.bytes");
   return keeping_more;
 }
 

@@ -15,6 +15,7 @@
 #include "admin/topics.h"
 #include "metadata/await_proposal.h"
 #include "metadata/state/backup/backup.h"
+#include "metadata/state/partitions/resolved_settings.h"
 #include "metadata/state/uuid_bytes.h"
 #include "mirror/copied_configs.h"
 
@@ -47,12 +48,7 @@ std::string options_in(const SourceConfigs& described) {
 class TopicSync {
  public:
   TopicSync(Context& context, std::string mirror, Source& source)
-      : context_(context), mirror_(std::move(mirror)), source_(source) {
-    const admin::TopicDefaults& defaults = context.topic_defaults;
-    for (auto& config : admin::all_configs(*view(), {}, defaults.replicas, defaults)) {
-      defaults_[config.name] = std::move(config.value);
-    }
-  }
+      : context_(context), mirror_(std::move(mirror)), source_(source) {}
 
   io::Flow<Notices> run(const SourceTopics& topics) {
     const std::vector<const SourceTopic*> wanted = wanted_of(topics);
@@ -163,9 +159,24 @@ class TopicSync {
     co_return ranges;
   }
 
+  admin::TopicDefaults defaults_of(const std::string& name) const {
+    const metadata::TopicPtr copy = view()->find_topic(name);
+    return copy ? admin::defaults_of(*copy, context_.topic_defaults) : context_.topic_defaults;
+  }
+
+  /// What the copy has where nothing is set.
+  metadata::TopicConfigs default_values(const std::string& name) const {
+    const admin::TopicDefaults defaults = defaults_of(name);
+    metadata::TopicConfigs values;
+    for (auto& config : admin::all_configs(*view(), {}, defaults.replicas, defaults)) {
+      values[config.name] = std::move(config.value);
+    }
+    return values;
+  }
+
   io::Flow<Status> sync_one(const SourceTopic& topic, SourceConfigs described, std::string options,
                             const SourceRanges& ranges) {
-    WALRUS_CO_ASSIGN(const CopiedConfigs copied, copied_configs(described, defaults_));
+    WALRUS_CO_ASSIGN(const CopiedConfigs copied, copied_configs(described, default_values(*topic.name)));
     for (const CopiedConfigs::Omitted& omitted : copied.omitted) note_not_copied(omitted.name, omitted.reason);
     if (lacks_partitions(topic)) {
       WALRUS_CO_ASSIGN(metadata::Command command, plan_partitions(topic, copied.configs, options, ranges));
@@ -175,7 +186,9 @@ class TopicSync {
     const metadata::TopicPtr here = view()->find_topic(*topic.name);
     if (!here || here->mirror != mirror_) co_return Status();
     metadata::TopicConfigs configs = configs_for(*here, copied.configs);
-    if (configs == here->configs) co_return Status();
+    metadata::TopicConfigs present = here->configs;
+    std::erase_if(present, [](const auto& config) { return metadata::is_walrus_config(config.first); });
+    if (configs == present) co_return Status();
     co_return co_await change(here, {.configs = admin::ConfigChange{.replace_all = true, .set = std::move(configs)}});
   }
 
@@ -187,7 +200,7 @@ class TopicSync {
       if (is_own(config)) configs.insert(config);
     }
     if (!source_.config().keeps_deleted()) return configs;
-    for (const std::string_view name : keep_at_least(at_source, configs, context_.topic_defaults)) {
+    for (const std::string_view name : keep_at_least(at_source, configs, defaults_of(copy.name))) {
       note_keeping_more(name, copy.name);
     }
     return configs;
@@ -203,15 +216,16 @@ class TopicSync {
     }
     WALRUS_CO_ASSIGN(auto needed, admin::change_to_options(*here, options, source_.config().keeps_deleted()));
     WALRUS_CO_ASSIGN(const auto exact, admin::change_to_options(*here, options, /*keeps_deleted=*/false));
-    const auto sets_retention = [](const auto& change) { return change && change->settings.has_retention_records(); };
+    const auto sets_retention = [](const auto& change) {
+      return change && change->aliased.contains(metadata::kRetentionRecordsConfig);
+    };
     if (sets_retention(exact) && !sets_retention(needed)) note_keeping_more("retention_records", name);
     if (!needed) co_return Status();
     co_return co_await change(here, *std::move(needed));
   }
 
   io::Flow<Status> change(metadata::TopicPtr topic, admin::TopicChange wanted) {
-    WALRUS_CO_ASSIGN(metadata::Command command,
-                     admin::plan_options(*topic, wanted, context_.topic_defaults, metadata::has_bucket(*view())));
+    WALRUS_CO_ASSIGN(metadata::Command command, admin::plan_options(*view(), *topic, wanted, context_.topic_defaults));
     WALRUS_CO_TRY(co_await metadata::await_proposal(context_.metadata, std::move(command)));
     co_return Status();
   }
@@ -233,8 +247,7 @@ class TopicSync {
     if (!here) {
       WALRUS_ASSIGN(const auto change, admin::change_to_options({}, options, /*keeps_deleted=*/false));
       admin::NewTopic copy{.name = *topic.name, .partitions = count, .configs = configs};
-      if (change) copy.segment_entries = change->segment_entries.value_or(0);
-      if (change) copy.settings = change->settings;
+      if (change) copy.aliased = change->aliased;
       WALRUS_ASSIGN(command, admin::plan_topic(*view(), copy, context_.topic_defaults));
     }
     metadata::SetPartitions& set = *command.mutable_set_partitions();
@@ -264,7 +277,6 @@ class TopicSync {
   Context& context_;
   const std::string mirror_;
   Source& source_;
-  metadata::TopicConfigs defaults_;
   Notices notices_;
   std::map<std::pair<std::string, std::string_view>, std::size_t> not_copied_;  // counts of topics by config and reason
   std::map<std::string_view, DifferingTopics> keeping_more_;                    // by config

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/planted_bug.h"
+#include "broker/topic_defaults.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/nodes/full_disks.h"
 #include "metadata/state/nodes/placement.h"
@@ -177,6 +178,7 @@ void Node::start() {
   under_replicated_->start();
   controller_->keep_time_in(disk_, options_.directory + "/passed_time");
   controller_->set_retention_times(options_.kafka.retention_times);
+  controller_->set_topic_defaults(broker::topic_defaults_of(options_.leader).options());
   reserve_ = metadata_->client().subscribe([this](const auto&, const metadata::ViewPtr& now) { size_reserve(*now); });
   controller_->watch(
       {.space = [this] { return volume().available(); }, .lags = options_.leader.disk_lags, .fails = &disk_fails_},

@@ -23,7 +23,7 @@ struct Options {
   /// Names the node and its disk. The node fills in what differs between shards, and what it finds at its start.
   leader::LeaderOptions leader;
   storage::EngineOptions engine;         ///< completed by the node, as `leader` is
-  kafka::Options kafka = {};             ///< completed by the node; of topic_defaults only max_message_bytes counts
+  kafka::Options kafka = {};             ///< completed by the node
   std::uint64_t disk_reserve_bytes = 0;  ///< as for storage::Volume::set_reserve()
   io::DiskSchedulerOptions disk = {};    ///< for the volume of `directory`
   io::Duration restart_wait = limits::kRestartWait;

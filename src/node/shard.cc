@@ -214,7 +214,6 @@ void Shard::open_kafka_side() {
   options.directory = node_.options_.directory;
   options.memory = node_.options_.leader.memory;
   options.topic_defaults = broker_->topic_defaults();
-  options.topic_defaults.max_message_bytes = node_.options_.kafka.topic_defaults.max_message_bytes;
   const auto quorum = [this](kafka::QuorumDone done) {
     node_.loop_.post([this, done = io::on_loop(environment_.loop, std::move(done))]() mutable {
       query_quorum(node_.metadata_->status(), node_.transport_, std::move(done));

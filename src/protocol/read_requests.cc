@@ -37,6 +37,15 @@ Result<bool> take_bound(const Option& option, ReadBounds& bounds) {
   return true;
 }
 
+/// Consumes the next word if it is kind=kafka (true) or kind=cursor (false).
+std::optional<bool> take_kind(std::string_view& text) {
+  std::string_view rest = text;
+  const std::string_view word = take_word(rest);
+  if (word != "kind=kafka" && word != "kind=cursor") return std::nullopt;
+  text = rest;
+  return word == "kind=kafka";
+}
+
 }  // namespace
 
 Result<FetchArguments> parse_fetch_arguments(std::string_view text) {
@@ -103,10 +112,16 @@ Result<GroupArguments> parse_seek_arguments(std::string_view text) {
   const std::string_view word = take_word(text);
   if (word.empty()) return fail(ErrorCode::kIncomplete, "SEEK requires a place");
   WALRUS_ASSIGN(const Position position, parse_position(word));
-  if (const auto more = take_word(text); !more.empty()) {
-    return unknown_word(more);
-  }
-  return GroupArguments{.position = position};
+  const std::optional<bool> of_kafka = take_kind(text);
+  if (const auto more = take_word(text); !more.empty()) return unknown_word(more);
+  return GroupArguments{.position = position, .of_kafka = of_kafka};
+}
+
+Result<GroupArguments> parse_forget_arguments(std::string_view text) {
+  const std::optional<bool> of_kafka = take_kind(text);
+  const std::string_view unexpected = without_trailing_blanks(without_leading_blanks(text));
+  if (unexpected.empty()) return GroupArguments{.of_kafka = of_kafka};
+  return fail(ErrorCode::kInvalidArgument, fmt::format("unexpected text after the group: '{}'", unexpected));
 }
 
 }  // namespace walrus::protocol

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <compare>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 #include "base/ids.h"
@@ -58,15 +59,17 @@ struct GroupArguments {
   Position position = {};  ///< COMMIT (an offset) and SEEK
   ReadBounds bounds = {};  ///< READ only, like the members below
   std::uint32_t wait_ms = 0;
-  bool advance = true;  ///< commit=auto: the group's position advances past what is read
+  bool advance = true;                ///< commit=auto: the group's position advances past what is read
+  std::optional<bool> of_kafka = {};  ///< SEEK and FORGET: kind=kafka, or kind=cursor
 
   friend bool operator==(const GroupArguments&, const GroupArguments&) = default;
 };
 
 /// "[max=] [bytes=] [wait=] [form=] [commit=auto|none]" after the group of READ.
 Result<GroupArguments> parse_read_arguments(std::string_view text);
-/// "<offset>" after the group of COMMIT, and "<position>" after that of SEEK.
+/// "<offset>" after the group of COMMIT, "<position> [kind=]" after that of SEEK, and "[kind=]" after that of FORGET.
 Result<GroupArguments> parse_commit_arguments(std::string_view text);
 Result<GroupArguments> parse_seek_arguments(std::string_view text);
+Result<GroupArguments> parse_forget_arguments(std::string_view text);
 
 }  // namespace walrus::protocol

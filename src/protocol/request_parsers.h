@@ -23,9 +23,11 @@ Result<Request> parse_register(Verb verb, std::string_view rest);
 Result<Request> parse_alter(Verb verb, std::string_view rest);
 /// "<topic> <offset>".
 Result<Request> parse_trim(Verb verb, std::string_view rest);
+/// "<topic> [no-backup]".
+Result<Request> parse_delete(Verb verb, std::string_view rest);
 /// "<topic> lose-data".
 Result<Request> parse_recover(Verb verb, std::string_view rest);
-/// "<topic> at=<milliseconds> [as=<topic>]".
+/// "<topic> [at=<milliseconds>] [as=<topic>]".
 Result<Request> parse_restore(Verb verb, std::string_view rest);
 /// "[wait=<milliseconds>]".
 Result<Request> parse_checkpoint(Verb verb, std::string_view rest);

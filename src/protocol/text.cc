@@ -42,13 +42,6 @@ Result<Request> parse_hello(Verb verb, std::string_view rest) {
   return Request{.verb = verb, .arguments = hello};
 }
 
-/// FORGET has no arguments.
-Result<GroupArguments> parse_no_arguments(std::string_view text) {
-  const std::string_view unexpected = without_trailing_blanks(without_leading_blanks(text));
-  if (unexpected.empty()) return GroupArguments{};
-  return fail(ErrorCode::kInvalidArgument, fmt::format("unexpected text after the group: '{}'", unexpected));
-}
-
 /// "<topic> <group> " and the text that `arguments_of` reads.
 template <auto arguments_of>
 Result<Request> parse_group_and(Verb verb, std::string_view rest) {
@@ -103,8 +96,8 @@ Result<Request> parse_abort(Verb verb, std::string_view rest) {
   return Request{.verb = verb, .name = id};
 }
 
-/// The request's handler parses the options.
-Result<Request> parse_mirrors(Verb verb, std::string_view rest) {
+/// The request's handler parses the rest, which may be empty.
+Result<Request> parse_rest(Verb verb, std::string_view rest) {
   return Request{.verb = verb, .payload = without_trailing_blanks(without_leading_blanks(rest))};
 }
 
@@ -131,7 +124,7 @@ constexpr VerbRule kVerbs[] = {
     {"READ", Verb::kRead, parse_group_and<parse_read_arguments>},
     {"COMMIT", Verb::kCommit, parse_group_and<parse_commit_arguments>},
     {"SEEK", Verb::kSeek, parse_group_and<parse_seek_arguments>},
-    {"FORGET", Verb::kForget, parse_group_and<parse_no_arguments>},
+    {"FORGET", Verb::kForget, parse_group_and<parse_forget_arguments>},
     {"CURSORS", Verb::kCursors, parse_topic},
     {"LEASE", Verb::kLease, parse_group_and<parse_lease_arguments>},
     {"ACK", Verb::kAck, parse_group_and<parse_ack_arguments>},
@@ -149,12 +142,16 @@ constexpr VerbRule kVerbs[] = {
     {"DESCRIBE", Verb::kDescribe, parse_topic},
     {"ALTER", Verb::kAlter, parse_alter},
     {"TRIM", Verb::kTrim, parse_trim},
-    {"DELETE", Verb::kDelete, parse_topic},
+    {"DELETE", Verb::kDelete, parse_delete},
+    {"CREATE", Verb::kCreate, parse_register},
+    {"SETTINGS", Verb::kSettings, parse_topic},
+    {"DEFAULTS", Verb::kDefaults, parse_rest},
+    {"PREVIEW", Verb::kPreview, parse_rest},
     {"RECOVER", Verb::kRecover, parse_recover},
     {"RESTORE", Verb::kRestore, parse_restore},
     {"CHECKPOINT", Verb::kCheckpoint, parse_checkpoint},
     {"SCRUB", Verb::kScrub, parse_nothing},
-    {"MIRRORS", Verb::kMirrors, parse_mirrors},
+    {"MIRRORS", Verb::kMirrors, parse_rest},
     {"MIRROR", Verb::kMirror, parse_mirror},
     {"NODES", Verb::kNodes, parse_nothing},
     {"DRAIN", Verb::kDrain, parse_node},

@@ -48,6 +48,10 @@ enum class Verb : std::uint8_t {
   kStats,
   kTopics,
   kDescribe,
+  kSettings,
+  kDefaults,
+  kPreview,
+  kCreate,
   kAlter,
   kTrim,
   kDelete,
@@ -99,6 +103,13 @@ struct TrimOptions {
   friend bool operator==(const TrimOptions&, const TrimOptions&) = default;
 };
 
+/// Argument of DELETE.
+struct DeleteOptions {
+  bool skips_backup = false;
+
+  friend bool operator==(const DeleteOptions&, const DeleteOptions&) = default;
+};
+
 /// Argument of RESTORE, whose new topic is in Request::name.
 struct RestoreTime {
   std::int64_t ms = 0;
@@ -128,20 +139,21 @@ struct Hello {
 };
 
 /// What a verb carries besides names and a payload. Without views, since requests go from one thread to another.
-using Arguments =
-    std::variant<std::monostate, TopicOptions, WriteOptions, ProducerStamp, Token, Hello, FetchArguments,
-                 GroupArguments, QueueArguments, TopicPage, TrimOptions, RestoreTime, CheckpointWait, NodeOptions>;
+using Arguments = std::variant<std::monostate, TopicOptions, WriteOptions, ProducerStamp, Token, Hello, FetchArguments,
+                               GroupArguments, QueueArguments, TopicPage, TrimOptions, DeleteOptions, RestoreTime,
+                               CheckpointWait, NodeOptions>;
 
 /// Views into the frame.
 struct Request {
   Verb verb = Verb::kMetrics;
   std::string_view topic;
-  /// For a write: the whole record; for MPUT: its records (record.h). For AUTH, MIRROR, MIRRORS and the verbs about
-  /// users: all that follows the verb, or the user. For REGISTER and ALTER: their options, if a Kafka config is among
-  /// them.
+  /// For a write: the whole record; for MPUT: its records (record.h). For AUTH, DEFAULTS, MIRROR, MIRRORS, PREVIEW and
+  /// the verbs about users: all that follows the verb, or the user. For REGISTER, CREATE and ALTER: their options, if a
+  /// Kafka config is among them.
   std::string_view payload;
   std::string_view name = {};  ///< of the group, producer or user; TOPICS: list only the topics after this one
   Arguments arguments = {};
+  bool names_first_partition = false;  ///< the client has written `topic` with "#0"
 
   /// The arguments of the verb, or the defaults when the request has none.
   template <class T>

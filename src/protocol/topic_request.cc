@@ -1,4 +1,4 @@
-// The requests about topics as a whole: REGISTER, ALTER, TRIM, RECOVER, RESTORE, CHECKPOINT, TOPICS.
+// The requests about topics as a whole: REGISTER, ALTER, TRIM, DELETE, RECOVER, RESTORE, CHECKPOINT, TOPICS.
 #include <fmt/core.h>
 
 #include "base/limits.h"
@@ -33,6 +33,16 @@ Result<Request> parse_trim(Verb verb, std::string_view rest) {
   return request;
 }
 
+Result<Request> parse_delete(Verb verb, std::string_view rest) {
+  constexpr std::string_view kOption = " no-backup";
+  const std::string_view words = without_trailing_blanks(rest);
+  const bool skips_backup = words.ends_with(kOption);
+  WALRUS_ASSIGN(Request request,
+                parse_topic(verb, skips_backup ? words.substr(0, words.size() - kOption.size()) : rest));
+  if (skips_backup) request.arguments = DeleteOptions{.skips_backup = true};
+  return request;
+}
+
 Result<Request> parse_recover(Verb verb, std::string_view rest) {
   WALRUS_ASSIGN(Request request, parse_topic(verb, take_until(rest, ' ')));
   if (without_trailing_blanks(without_leading_blanks(rest)) != "lose-data") {
@@ -56,8 +66,7 @@ Result<Request> parse_restore(Verb verb, std::string_view rest) {
       return unknown_word(option->name);
     }
   }
-  if (request.get<RestoreTime>().ms != 0) return request;
-  return fail(ErrorCode::kIncomplete, "RESTORE requires at=<milliseconds since 1970>");
+  return request;
 }
 
 Result<Request> parse_checkpoint(Verb verb, std::string_view rest) {

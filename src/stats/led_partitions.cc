@@ -61,6 +61,7 @@ void add_share(GroupFigures& sum, const GroupFigures& share) {
   sum.set_partitions_without_offset(sum.partitions_without_offset() + share.partitions_without_offset());
   sum.set_lag_records(sum.lag_records() + share.lag_records());
   sum.set_lag_seconds(std::max(sum.lag_seconds(), share.lag_seconds()));
+  sum.set_is_relied_on(sum.is_relied_on() || share.is_relied_on());
   sum.set_leased(sum.leased() + share.leased());
   sum.set_failed(sum.failed() + share.failed());
   sum.set_dead(sum.dead() + share.dead());
@@ -125,6 +126,7 @@ bool LedPartitions::add_text_groups(GroupRows& rows, const metadata::View& view,
         group.of_share_group() ? metadata::find_consumer_group(view, name) : nullptr;
     add_lag(row, partition, group.offset, metadata::lag_of(group, partition.start(), end_of(partition)),
             !shared || shared->members > 0);
+    if (group.active_minutes >= metadata::GroupInfo::kMinutesOfUse) row.set_is_relied_on(true);
     if (!group.queue) continue;
     row.set_failed(row.failed() + group.queue->failures.size());
     row.set_dead_waiting(row.dead_waiting() + count_dead(view, partition, name, *group.queue));

@@ -9,6 +9,7 @@
 #include <variant>
 
 #include "base/limits.h"
+#include "base/partition_name.h"
 #include "base/version.h"
 #include "net/client/session_group.h"
 #include "protocol/name_word.h"
@@ -91,12 +92,28 @@ void ask_for_nulls(protocol::Request& request) {
   std::visit(ask, request.arguments);
 }
 
+/// "logs#0" is partition 0 of "logs", whose name is that of its topic. Earlier versions have created topics of such
+/// names, and those keep them.
+Status resolve_first_partition(const RequestSink& sink, protocol::Request& request) {
+  using enum Verb;
+  const std::string_view topic = request.topic.substr(0, request.topic.size() - 2);
+  const auto is = [&](auto... verbs) { return (... || (request.verb == verbs)); };
+  if (is(kCreate, kSettings, kAlter, kDelete, kRestore) || sink.has_partition(request.topic)) return {};
+  if (topic.empty() || split_partition_name(topic) || (is(kRegister) && !sink.has_partition(topic))) return {};
+  if (is(kGet)) {
+    return fail(ErrorCode::kInvalidArgument, "GET cannot name partition 0 alone: READ it with the group _shared");
+  }
+  request.topic = topic;
+  request.names_first_partition = true;
+  return {};
+}
+
 /// Steps of a login, and requests whose work grows with the number of topics, users or ACLs.
 constexpr bool runs_alone(Verb verb) {
   using enum Verb;
   return verb == kAuth || verb == kTopics || verb == kUsers || verb == kSetUser || verb == kDelUser ||
          verb == kRights || verb == kGrant || verb == kRevoke || verb == kTransactions || verb == kMirrors ||
-         verb == kMirror;
+         verb == kMirror || verb == kPreview || verb == kDefaults;
 }
 
 void note_topic(const protocol::Request& request, net::RecentTopics& topics) {
@@ -138,6 +155,12 @@ bool Connection::take_request(std::string_view text) {
   }
   if (request->name.starts_with(protocol::kNameEscape)) {
     request->name = unescaped_name_ = protocol::name_in(request->name);
+  }
+  if (request->topic.ends_with("#0")) [[unlikely]] {
+    if (const Status resolved = resolve_first_partition(sink_, *request); !resolved) {
+      refuse(resolved.error());
+      return true;
+    }
   }
   if (request->verb == Verb::kHello) {
     greet(request->get<protocol::Hello>());

@@ -8,9 +8,11 @@
 #include <vector>
 
 #include "base/assert.h"
+#include "cursors/kafka_groups.h"
 #include "protocol/record.h"
 #include "storage/record_batch.h"
 #include "text/admin/requests.h"
+#include "text/preview_request.h"
 #include "text/read_reply.h"
 #include "text/verb_actions.h"
 
@@ -206,6 +208,8 @@ TextFlow move_group(broker::Broker& broker, const admin::Call& call, const proto
   const bool seeks = request.verb == Verb::kSeek;
   const protocol::Position position = request.get<protocol::GroupArguments>().position;
   cursors::GroupCall change{.verb = verbs::Forget{}, .group = std::string(request.name)};
+  change.of_kafka = request.get<protocol::GroupArguments>().of_kafka;
+  WALRUS_CO_TRY(cursors::check_kind(*broker.metadata().view(), change));
   if (seeks) change.verb = verbs::Seek{Offset(position.value)};
   WALRUS_CO_ASSIGN(const cursors::GroupResponse response,
                    call.audited(co_await call_group(broker, request.topic, change, position)));
@@ -227,8 +231,9 @@ TextFlow register_producer(broker::Broker& broker, const protocol::Request& requ
 }
 
 TextFlow administer_topics(broker::Broker& broker, const admin::Call& call, const protocol::Request& request) {
-  if (request.verb == Verb::kRegister) WALRUS_CO_TRY(broker.check_accepting());
-  co_return co_await execute_topic_request(call, request, broker.topic_defaults());
+  if (request.verb == Verb::kPreview) co_return co_await execute_preview(broker, call, request.payload);
+  if (request.verb == Verb::kRegister || request.verb == Verb::kCreate) WALRUS_CO_TRY(broker.check_accepting());
+  co_return co_await execute_topic_request(call, request, broker.topic_defaults(), broker.loop());
 }
 
 TextFlow flow_of(broker::Broker& broker, const admin::Call& call, const protocol::Request& request) {

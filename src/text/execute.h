@@ -15,7 +15,9 @@ enum class AdminArea : std::uint8_t { kNone, kTopics, kNodes, kTransactions, kUs
 constexpr AdminArea admin_area(protocol::Verb verb) {
   using enum protocol::Verb;
   const auto is = [verb](auto... verbs) { return (... || (verb == verbs)); };
-  if (is(kRegister, kTopics, kDescribe, kAlter, kTrim, kDelete, kRecover)) return AdminArea::kTopics;
+  if (is(kRegister, kCreate, kTopics, kDescribe, kSettings, kDefaults, kAlter, kTrim, kDelete, kRecover, kPreview)) {
+    return AdminArea::kTopics;
+  }
   if (is(kNodes, kDrain, kRemove)) return AdminArea::kNodes;
   if (is(kTransactions, kAbort)) return AdminArea::kTransactions;
   return is(kUsers, kSetUser, kDelUser, kRights, kGrant, kRevoke) ? AdminArea::kUsers : AdminArea::kNone;

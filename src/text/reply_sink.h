@@ -52,6 +52,8 @@ class RequestSink {
   virtual void submit(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink, std::uint64_t slot) = 0;
   /// Ends a group of submit() calls, those of one read from the socket.
   virtual void flush() = 0;
+  /// Whether a topic or a partition has exactly this name.
+  virtual bool has_partition(std::string_view /*name*/) const { return false; }
 };
 
 }  // namespace walrus::text

@@ -166,6 +166,10 @@ void Router::submit_administrative(const protocol::Request& request, const std::
   broker.flows().start(with_own_request(request, std::move(serve)), reply_with_json(sink, slot));
 }
 
+bool Router::has_partition(std::string_view name) const {
+  return directory_.shards[shard_].service->metadata().view()->find_partition(name) != nullptr;
+}
+
 void Router::flush() {
   directory_.shards[shard_].service->flush();
   for (std::uint32_t shard = 0; shard < crossings_.size(); ++shard) {

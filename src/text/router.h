@@ -37,6 +37,7 @@ class Router : public RequestSink {
 
   void submit(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink, std::uint64_t slot) override;
   void flush() override;
+  bool has_partition(std::string_view name) const override;
   void set_restorer(TopicRestorer restorer) { restorer_ = std::move(restorer); }
   void set_checkpointer(Checkpointer checkpointer) { checkpointer_ = std::move(checkpointer); }
   void set_scrub_starter(ScrubStarter starter) { scrub_starter_ = std::move(starter); }

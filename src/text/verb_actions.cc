@@ -66,12 +66,17 @@ Action action_of(Verb verb) {
       return Action::kDeleteCursor;
     case Verb::kTopics:
     case Verb::kTransactions:
+    case Verb::kDefaults:  // its handler knows whether it reads or changes them
+    case Verb::kPreview:   // needs the ACLs of its request
       return Action::kListTopics;
     case Verb::kCursors:
     case Verb::kState:
     case Verb::kDescribe:
       return Action::kDescribeTopic;
+    case Verb::kSettings:
+      return Action::kDescribeTopicConfigs;
     case Verb::kRegister:
+    case Verb::kCreate:
       return Action::kEnsureTopic;
     case Verb::kAlter:
       return Action::kAlterTopic;
@@ -124,6 +129,7 @@ Status authorize(const access::Authorizer& authorizer, access::Caller& caller, c
 }
 
 std::string change_of(const protocol::Request& request) {
+  if (request.verb == Verb::kDefaults) return request.payload.empty() ? "" : "DEFAULTS";
   if (!is_audited(action_of(request.verb)) && !moves_group(request.verb)) return {};
   std::string text(protocol::verb_word(request.verb));
   for (const std::string_view word : {request.topic, request.name}) {
@@ -143,6 +149,7 @@ std::string change_of(const protocol::Request& request) {
   }
   const auto options = request.get<protocol::NodeOptions>();
   if (options.node != NodeId()) text += fmt::format(" {}", options.node);
+  if (request.get<protocol::DeleteOptions>().skips_backup) text += " no-backup";
   if (options.cancel) text += " cancel";
   if (options.lose_data) text += " lose-data";
   return text;

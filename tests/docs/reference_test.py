@@ -105,7 +105,8 @@ class Metrics(NodeCase):
 class Topics(NodeCase):
     def test_the_page_has_the_options_of_a_topic(self):
         node = self.start()
-        documented = rows("topic-configs.md", "option")
+        aliases = (cells[0].strip("`") for cells in rows("topic-configs.md", "setting").values() if cells[0])
+        documented = {*rows("topic-configs.md", "name"), *aliases}
         self.cli(node, "topic", "create", "logs", *(f"{name}={'always' if name == 'fsync' else 2}" for name in documented))
         described = json.loads(self.cli(node, "topic", "describe", "logs", "--json"))
         self.assertEqual(set(documented), {*described["options"], "partitions"})
@@ -118,4 +119,5 @@ class Topics(NodeCase):
         admin.create_topics([NewTopic("logs", 1, 1, topic_configs=SHOWN_ONLY_WHEN_SET)])
         (response,) = admin.describe_configs([ConfigResource("topic", "logs")])
         served = {config[0] for config in response.resources[0][-1]}
-        self.assertEqual({*rows("topic-configs.md", "config"), *rows("topic-configs.md", "configs")}, served)
+        documented = {*rows("topic-configs.md", "setting"), *rows("topic-configs.md", "config")}
+        self.assertEqual({name for name in documented if not name.startswith("walrus.")}, served)

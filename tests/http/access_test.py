@@ -33,7 +33,8 @@ class Access(ApiCase):
             if path in ("/v1/login", "/v1/login/oidc", "/v1/openapi.json"):
                 continue
             with self.subTest(method=method, path=path):
-                request = method + " " + re.sub(r"{\w+}", "1", path.removeprefix("/v1")) + ("?partitions=2" if method == "PATCH" else "")
+                query = "?partitions=2" if method == "PATCH" and "/topics" in path else ""
+                request = method + " " + re.sub(r"{\w+}", "1", path.removeprefix("/v1")) + query
                 self.refused(self.nobody.send(request), 401)
                 self.assertEqual(self.ann.send(request).status, 200 if (method, path) in filtered else 403)
         self.assertEqual(self.ann("GET /topics")["topics"], [])

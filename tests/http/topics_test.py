@@ -22,6 +22,17 @@ class Topics(ApiCase):
         for request in ("GET /topics/t", "DELETE /topics/t", "PATCH /topics/t?partitions=4", "POST /topics/t/records"):
             self.assertEqual(self.refused(api.send(request), 404)["code"], "topic_not_found")
 
+    def test_a_cluster_wide_default_applies_to_a_topic_until_it_is_removed(self):
+        api = self.serve()
+        api("PUT /topics/t")
+        unset = api("GET /defaults")
+        changed = api("PATCH /defaults", {"configs": {"retention.ms": "7200000"}})
+        self.assertNotEqual(changed, unset)
+        self.assertEqual(api("GET /defaults"), changed)
+        self.assertEqual(api("GET /topics/t")["options"]["retention_ms"], 7_200_000)
+        self.assertEqual(api("PATCH /defaults", {"configs": {"retention.ms": None}}), unset)
+        self.assertIsNone(api("GET /topics/t")["options"]["retention_ms"])
+
     def test_the_list_is_filtered_sorted_and_paged(self):
         api = self.serve()
         for partitions, name in enumerate(("a-log", "b-LOG", "c"), 1):
@@ -76,7 +87,8 @@ class Topics(ApiCase):
                 ("PUT /topics/u", {"partitions": None}, "partitions"), ("PUT /topics/u", '{"partitions":', "JSON"),
                 ("PUT /topics/u", "[" * 10_000, "nested"), ("PUT /topics/u?partitions=1", {"partitions": 1}, "twice"),
                 ("PUT /topics/u", {"configs": {"retention.mss": "1"}}, "retention.mss"), ("PUT /topics/u", {"configs": 1}, "configs"),
-                ("PATCH /topics/t", None, "changes either"), ("GET /topics?sort=size", None, "sort"), ("GET /topics?max=0", None, "max"),
+                ("PATCH /topics/t", None, "changes configs, or some of"),
+                ("GET /topics?sort=size", None, "sort"), ("GET /topics?max=0", None, "max"),
                 ("GET /topics/t/segments", None, "partition="), ("POST /topics/t/trim?partition=0", None, "before")):
             with self.subTest(request=request, cause=cause):
                 self.refused(api.send(request, body), 400, cause)

@@ -127,10 +127,13 @@ TEST(SimulatedBucket, ARestoredClusterLeavesTheOldTimelineAloneAndThenNeedsItNoM
   restored.expect_sound_bucket();
 
   old.bucket.objects.insert(hold);
-  const std::size_t held = count_objects(old, "/data/");
+  const auto held = old.bucket.objects;
+  ASSERT_GT(count_objects(old, "/data/"), 0U);
   old.order("DELETE t");
   old.cluster.world().run_for(10s);
-  EXPECT_EQ(count_objects(old, "/data/"), held) << "S2";
+  for (const auto& [key, bytes] : held) {
+    EXPECT_TRUE(!key.contains("/data/") || old.bucket.objects.contains(key)) << "S2: " << key;
+  }
 }
 
 TEST(SimulatedBucket, ATopicThatIsDeletedWhileItsUploaderDiesLeavesOnlyForeignObjects) {

@@ -185,8 +185,7 @@ class CompactionTest(NodeCase):
         client = Client([node])
         client.ask("REGISTER t segment_entries=2")
         put(client, [("k", "old"), ("k", "new")])
-        for wrong, cause in [("cleanup.policy=compakt", b"none of compact, delete"), ("cleanup.polcy=compact", b"did you mean"),
-                             ("cleanup.policy=compact replicas=1", b"either options or")]:
+        for wrong, cause in [("cleanup.policy=compakt", b"none of compact, delete"), ("cleanup.polcy=compact", b"did you mean")]:
             self.assertIn(cause, client.once(f"ALTER t {wrong}"))
         client.ask("ALTER t cleanup.policy=compact")
         # The controller plans retention and cleaning in the same step.

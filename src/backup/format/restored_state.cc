@@ -154,6 +154,7 @@ Result<Snapshot> restored_state(const metadata::StoredCheckpoint& checkpoint, st
       return fail(ErrorCode::kCorrupt, "the checkpoint has no end for " + partition.name());
     }
     WALRUS_TRY(cut_partition(partition, *ranges[partition.id()], now_ms));
+    partition.clear_deleted_at();
     partitions[partition.id()] = &partition;
   }
   for (Snapshot::PartitionAborts& aborts : *snapshot.mutable_aborts()) {

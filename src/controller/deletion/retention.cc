@@ -1,5 +1,9 @@
 #include "controller/deletion/retention.h"
 
+#include <fmt/core.h>
+
+#include "metadata/state/backup/backup.h"
+#include "metadata/state/backup/saved_deletions.h"
 #include "metadata/state/mirrors/mirrors.h"
 
 namespace walrus::controller {
@@ -20,13 +24,22 @@ bool is_due(const metadata::PartitionInfo& partition, const metadata::SegmentInf
   // The command that opens a segment has sealed the one before it.
   const metadata::Version sealed_at = partition.after(segment).opened().value();
   if (options.retention_ms != 0 && time.ms_since(sealed_at) > options.retention_ms) return true;
+  if (const auto& backlog = partition.backlog; backlog && options.retention_ms != 0) {
+    const auto age = backlog->age_of(segment, options.retention_ms);
+    if (age && *age + time.ms_since(backlog->version) > options.retention_ms) return true;
+  }
   if (options.retention_bytes != 0 && later.bytes >= options.retention_bytes) return true;
   return options.retention_records != 0 && later.records >= options.retention_records;
 }
 
-std::optional<Offset> trim_before(const metadata::View& view, const metadata::PartitionInfo& partition,
-                                  const PassedTime& time) {
-  if (partition.topic->options.retains_all()) return std::nullopt;
+struct DueRecords {
+  std::optional<Offset> before = {};
+  const metadata::SegmentInfo* unsaved = nullptr;  ///< the next segment, if it is due and waits for a checkpoint
+};
+
+DueRecords find_due(const metadata::View& view, const metadata::PartitionInfo& partition, const PassedTime& time) {
+  if (partition.topic->options.retains_all()) return {};
+  const bool must_be_saved = metadata::retention_awaits_checkpoints(view, *partition.topic);
   const Offset limit = metadata::retention_limit(view, partition);
   const auto evicted = partition.segments.evicted();
   LaterContent later{.bytes = partition.segments.evicted_bytes(),
@@ -45,10 +58,11 @@ std::optional<Offset> trim_before(const metadata::View& view, const metadata::Pa
     later.records -= segment.end - segment.base;
     if (segment.end == segment.base) continue;
     if (segment.end > limit || !is_due(partition, segment, time, later)) break;
+    if (must_be_saved && metadata::is_newer_than_checkpoint(view, partition, segment)) return {before, &segment};
     before = segment.end;
     ++due;
   }
-  return before;
+  return {before};
 }
 
 /// Failovers leave empty segments in an idle partition, and no later records would ever take them along.
@@ -75,10 +89,42 @@ std::optional<metadata::Command> plan_trim(const metadata::View& view, const met
   // An unfinished transaction may have kept segments whose records were deleted by offset.
   const metadata::SegmentInfo& first = partition.segments.front();
   const bool left_over = first.sealed() && first.base < partition.first_kept && first.end <= partition.first_kept;
-  const auto before = left_over ? partition.first_kept : trim_before(view, partition, time);
+  const auto before = left_over ? partition.first_kept : find_due(view, partition, time).before;
   if (before && view.stable_base(partition) > first.base) return trim_command(partition, *before);
   if (begins_with_old_empty_segment(view, partition, time)) return trim_command(partition, first.end);
   return std::nullopt;
+}
+
+std::string trim_text(const metadata::PartitionInfo& partition, const metadata::TrimTopic& trim) {
+  if (Offset(trim.before()) <= partition.start()) return {};
+  return fmt::format("topic {}: retention has deleted the offsets {} to {}", partition.name, partition.start(),
+                     trim.before() - 1);
+}
+
+bool cleaning_awaits_checkpoint(const metadata::View& view, const metadata::TopicInfo& topic) {
+  return topic.options.compacted && topic.options_version > view.backup().state.last_complete() &&
+         metadata::retention_awaits_checkpoints(view, topic);
+}
+
+bool needs_checkpoint_request(const metadata::View& view, const metadata::PartitionInfo& partition,
+                              const PassedTime& time) {
+  if (!metadata::retention_awaits_checkpoints(view, *partition.topic)) return false;
+  if (cleaning_awaits_checkpoint(view, *partition.topic)) {
+    return view.backup().state.last_requested() < partition.topic->options_version;
+  }
+  const metadata::SegmentInfo* const segment = find_due(view, partition, time).unsaved;
+  return segment != nullptr && segment->opened().value() < partition.topic->options_version &&
+         view.backup().state.last_requested() < partition.after(*segment).opened().value();
+}
+
+std::optional<metadata::Command> plan_deletion(const metadata::View& view, const metadata::PartitionInfo& partition) {
+  const metadata::TopicInfo& topic = *partition.topic;
+  if (topic.deleted_at == 0 || partition.index != 0 || metadata::deletion_awaits_checkpoint(view, topic)) {
+    return std::nullopt;
+  }
+  metadata::Command command;
+  command.mutable_delete_topic()->set_topic_id(topic.id.value());
+  return command;
 }
 
 std::optional<FutureSegment> find_future(const metadata::PartitionInfo& partition, std::int64_t now_ms) {

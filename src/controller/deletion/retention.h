@@ -6,7 +6,7 @@
 // (leader/partition_leader.h), so that little more is kept than configured.
 //
 // The nodes count themselves how long ago a segment was sealed (passed_time.h). So neither a wrong system clock nor the
-// timestamps of records remove anything.
+// timestamps of records remove anything, except in the backlog of a mirror (metadata/state/partitions/backlog.h).
 #pragma once
 
 #include <cstdint>
@@ -22,6 +22,19 @@ namespace walrus::controller {
 /// A TrimTopic, if the partition keeps too much.
 std::optional<metadata::Command> plan_trim(const metadata::View& view, const metadata::PartitionInfo& partition,
                                            const PassedTime& time);
+
+/// For the log: which offsets the trim deletes. Empty if it deletes no records.
+std::string trim_text(const metadata::PartitionInfo& partition, const metadata::TrimTopic& trim);
+
+/// After a change of its settings, a topic's compaction waits for one checkpoint.
+bool cleaning_awaits_checkpoint(const metadata::View& view, const metadata::TopicInfo& topic);
+/// Records from before a change of the settings wait for a checkpoint that nobody has requested. Later records wait for
+/// the regular checkpoints.
+bool needs_checkpoint_request(const metadata::View& view, const metadata::PartitionInfo& partition,
+                              const PassedTime& time);
+
+/// A DeleteTopic, if this is partition 0 of a topic whose deletion has waited for a checkpoint long enough.
+std::optional<metadata::Command> plan_deletion(const metadata::View& view, const metadata::PartitionInfo& partition);
 
 /// A segment with records from the future, in a partition with retention by time.
 struct FutureSegment {

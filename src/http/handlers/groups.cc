@@ -10,6 +10,7 @@
 
 #include "base/text_encoding.h"
 #include "consumer_groups/membership.h"
+#include "cursors/kafka_groups.h"
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
@@ -37,6 +38,7 @@ struct Standings {
   std::vector<Standing> known = {};
   std::vector<std::uint32_t> unanswered = {};  // partitions whose groups could not be listed
   std::optional<Error> error = {};             // the error of the first unanswered partition
+  bool has_twin = false;                       // `known` leaves out a group of the same name and the other kind
 };
 
 /// `kafka` selects only Kafka groups (true) or only cursors and queues (false). If it is unset, a cursor or queue hides
@@ -56,7 +58,7 @@ io::Flow<Standings> find_standings(Exchange& exchange, const Partitions& partiti
         continue;
       }
       for (const cursors::GroupRow& row : listings[i]->groups) {
-        if (row.name != exchange.name || row.of_kafka != kafka.value_or(row.of_kafka)) continue;
+        if (row.name != exchange.name) continue;
         found.known.push_back({.partition = some[i],
                                .is_kafka = row.of_kafka,
                                .offset = row.offset,
@@ -66,10 +68,24 @@ io::Flow<Standings> find_standings(Exchange& exchange, const Partitions& partiti
       }
     }
   }
-  if (!std::ranges::all_of(found.known, &Standing::is_kafka)) {
-    std::erase_if(found.known, [](const Standing& one) { return one.is_kafka; });
-  }
+  const bool of_kafka = kafka.value_or(std::ranges::all_of(found.known, &Standing::is_kafka));
+  const bool has_others = std::erase_if(found.known, [&](const Standing& one) { return one.is_kafka != of_kafka; }) > 0;
+  found.has_twin = has_others && !found.known.empty();
   co_return found;
+}
+
+/// What `kind=` says: whether a group of Kafka clients is meant.
+Result<std::optional<bool>> chosen_kind(const Exchange& exchange) {
+  WALRUS_ASSIGN(const std::string kind, exchange.parameters.choice("kind", {"cursor", "queue", "kafka"}));
+  return exchange.parameters.has("kind") ? std::optional(kind == "kafka") : std::nullopt;
+}
+
+/// A Seek or Forget for the group that the standings are of. It names the kind only where that makes a difference.
+Result<cursors::GroupCall> call_for(const Exchange& exchange, const Standings& standings, cursors::GroupVerb verb) {
+  cursors::GroupCall call{.verb = std::move(verb)};
+  if (standings.has_twin) call.of_kafka = standings.known.front().is_kafka;
+  WALRUS_TRY(cursors::check_kind(*exchange.context.metadata.view(), call));
+  return call;
 }
 
 std::unexpected<Error> no_such_group() { return fail(ErrorCode::kNotFound, "the topic has no group of this name"); }
@@ -185,10 +201,9 @@ Handled list_groups(Exchange& exchange) {
 }
 
 Handled get_group(Exchange& exchange) {
-  WALRUS_CO_ASSIGN(const std::string kind, exchange.parameters.choice("kind", {"cursor", "queue", "kafka"}));
+  WALRUS_CO_ASSIGN(const std::optional<bool> kind, chosen_kind(exchange));
   WALRUS_CO_ASSIGN(const Partitions partitions, co_await chosen_partitions(exchange));
-  const Standings standings = co_await find_standings(
-      exchange, partitions, exchange.parameters.has("kind") ? std::optional(kind == "kafka") : std::nullopt);
+  const Standings standings = co_await find_standings(exchange, partitions, kind);
   if (standings.known.empty() && !is_new_share_group(exchange, *partitions.front()->topic)) {
     co_return standings.error ? fail(*standings.error) : no_such_group();
   }
@@ -210,6 +225,7 @@ Handled get_group(Exchange& exchange) {
   Json json = group_json(*view, group);
   json.update(details);
   json["unanswered_partitions"] = standings.unanswered;
+  if (standings.has_twin) json["has_twin"] = true;
   if (group.kind() == stats::GroupFigures::KAFKA || json.contains("members")) {
     json["assignments"] = members_json(*view, exchange.name, exchange.topic);
   }
@@ -229,17 +245,22 @@ Handled configure_queue(Exchange& exchange) {
 
 Handled delete_group(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const Partitions partitions, co_await chosen_partitions(exchange));
-  const Standings standings = co_await find_standings(exchange, partitions);
+  WALRUS_CO_ASSIGN(const std::optional<bool> kind, chosen_kind(exchange));
+  const Standings standings = co_await find_standings(exchange, partitions, kind);
   if (standings.error) co_return fail(*standings.error);
   if (standings.known.empty()) co_return no_such_group();
-  co_return co_await change_groups(exchange, partitions_of(standings.known), {.verb = verbs::Forget{}});
+  WALRUS_CO_ASSIGN(cursors::GroupCall call, call_for(exchange, standings, verbs::Forget{}));
+  co_return co_await change_groups(exchange, partitions_of(standings.known), std::move(call));
 }
 
 Handled seek_group(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const bool dry_run, exchange.parameters.flag("dry_run"));
   WALRUS_CO_ASSIGN(Partitions partitions, co_await chosen_partitions(exchange));
-  const Standings standings = co_await find_standings(exchange, partitions);
+  WALRUS_CO_ASSIGN(const std::optional<bool> kind, chosen_kind(exchange));
+  const Standings standings = co_await find_standings(exchange, partitions, kind);
   if (standings.error) co_return fail(*standings.error);
+  if (kind && standings.known.empty()) co_return no_such_group();
+  WALRUS_CO_ASSIGN(const cursors::GroupCall call, call_for(exchange, standings, verbs::Seek{}));
   if (!standings.known.empty() && standings.known.front().is_kafka) {
     // In a partition that the Kafka group does not read, a seek would create a cursor with the group's name.
     partitions = partitions_of(standings.known);
@@ -253,7 +274,7 @@ Handled seek_group(Exchange& exchange) {
   std::optional<AuditAtEnd> audit;
   if (!dry_run) {
     audit.emplace(exchange.call());
-    results = co_await call_groups(exchange, partitions, {.verb = verbs::Seek{}}, targets);
+    results = co_await call_groups(exchange, partitions, call, targets);
   }
   PartitionOutcomes outcomes;
   std::uint64_t again = 0;

@@ -10,7 +10,7 @@ Handler get_health, get_readiness, get_metrics, get_file;
 // cluster.cc
 Handler get_cluster, get_history, list_nodes, get_node, remove_node, set_draining, list_connections, close_connection;
 // topics.cc
-Handler list_topics, get_topic, create_topic, alter_topic, delete_topic;
+Handler list_topics, get_topic, create_topic, alter_topic, delete_topic, get_defaults, alter_defaults;
 // partitions.cc
 Handler list_partitions, list_segments, get_timeline, trim_partition, fence_partition, recover_partition;
 // writes.cc

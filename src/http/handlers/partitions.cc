@@ -142,8 +142,9 @@ Handled trim_partition(Exchange& exchange) {
   // resolve_parameter() has checked that `before` is not past the end of the partition.
   const admin::RecordDeletion deletion{
       .partition = partition->name, .before = before.front(), .high_watermark = before.front(), .id = partition->id};
-  WALRUS_CO_ASSIGN(const Offset start,
-                   co_await exchange.context.changes.run(admin::delete_records(exchange.call(), deletion)));
+  WALRUS_CO_ASSIGN(const admin::Call call, call_or_dry_run(exchange));
+  WALRUS_CO_ASSIGN(const Offset start, co_await exchange.context.changes.run(admin::delete_records(call, deletion)));
+  if (call.validate_only) co_return co_await preview_response(exchange, call);
   co_return json_response({{"partition", partition->index}, {"start", start.value()}});
 }
 

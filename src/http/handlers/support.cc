@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "broker/broker.h"
+#include "broker/deletion_preview.h"
 #include "metadata/await_barrier.h"
 #include "protocol/name_word.h"
 
@@ -68,6 +69,17 @@ io::Flow<stats::ClusterFiguresPtr> cluster_figures(Exchange& exchange) {
 
 io::Flow<Result<metadata::ViewPtr>> described_cluster(Exchange& exchange) {
   return admin::current_view(exchange.call(), access::Action::kDescribeCluster);
+}
+
+Result<admin::Call> call_or_dry_run(Exchange& exchange) {
+  WALRUS_ASSIGN(const bool dry_run, exchange.parameters.flag("dry_run"));
+  return dry_run ? broker::dry_run_of(exchange.call()) : exchange.call();
+}
+
+Handled preview_response(Exchange& exchange, admin::Call dry_run) {
+  WALRUS_CO_ASSIGN(const admin::DeletionPreview preview,
+                   co_await broker::preview_planned(exchange.context.reader, dry_run, exchange.context.loop));
+  co_return json_response(api::preview_json(preview));
 }
 
 Handled changed_by(Exchange& exchange, io::Flow<Status> change) {

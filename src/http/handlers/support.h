@@ -76,6 +76,11 @@ class PartitionOutcomes {
   std::vector<Error> errors_;
 };
 
+/// The request's call; with `dry_run=true`, one that only validates.
+Result<admin::Call> call_or_dry_run(Exchange& exchange);
+/// What the change that `dry_run` has validated would delete.
+Handled preview_response(Exchange& exchange, admin::Call dry_run);
+
 /// Runs a change of admin/, which outlives the request, and responds with 204.
 Handled changed_by(Exchange& exchange, io::Flow<Status> change);
 

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "admin/cluster_defaults.h"
 #include "admin/topic_configs.h"
 #include "base/text_encoding.h"
 #include "http/handlers/handlers.h"
@@ -35,34 +36,13 @@ double rank_of(std::string_view sort, const metadata::View& view, const metadata
   return static_cast<double>(sort == "bytes" ? sums.bytes : sums.records);
 }
 
-/// The topic's configs: all that have an effect, and any others that are set.
-Json configs_json(const Exchange& exchange, const metadata::TopicInfo& topic) {
-  const admin::TopicDefaults& defaults = exchange.context.topic_defaults;
-  const metadata::ViewPtr view = exchange.context.metadata.view();
-  const auto unset = admin::all_configs(*view, {}, topic.replicas_wanted, defaults, topic.inherited);
-  Json rows = Json::array();
-  for (const auto& config : admin::all_configs(*view, topic, defaults)) {
-    const admin::KnownConfig* known = admin::find_config(config.name);
-    const bool acts = known != nullptr && known->effect == admin::KnownConfig::Effect::kActs;
-    if (!acts && config.is_default) continue;
-    const auto by_default = std::ranges::find(unset, config.name, &admin::TopicConfig::name);
-    rows.push_back({{"name", config.name},
-                    {"value", config.value},
-                    {"is_default", config.is_default},
-                    {"has_effect", acts},
-                    {"default", by_default != unset.end() ? Json(by_default->value) : Json()},
-                    {"description", config.help.documentation}});
-  }
-  return rows;
-}
-
 Json defaults_json(const metadata::View& view, const admin::TopicDefaults& defaults) {
-  const metadata::TopicSettings settings =
-      admin::settings_from(metadata::with_defaults({}, view.cluster_defaults()), defaults);
+  const metadata::TopicOptions options =
+      admin::options_from(metadata::with_defaults({}, view.cluster_defaults()), defaults);
   return {{"partitions", defaults.partitions},
           {"replicas", defaults.replicas},
-          {"retention_ms", settings.retention_ms()},
-          {"retention_bytes", settings.retention_bytes()}};
+          {"retention_ms", options.retention_ms},
+          {"retention_bytes", options.retention_bytes}};
 }
 
 Json topic_json(const Exchange& exchange, const metadata::TopicInfo& topic, const stats::ClusterFigures& figures) {
@@ -72,7 +52,9 @@ Json topic_json(const Exchange& exchange, const metadata::TopicInfo& topic, cons
   };
   Json json = stats::topic_row(*exchange.context.metadata.view(), topic, figures, exchange.viewer());
   json["options"] = api::options_json(topic);
-  json["configs"] = may(kDescribeConfigs) ? configs_json(exchange, topic) : Json::array();
+  json["configs"] = may(kDescribeConfigs)
+                        ? api::settings_json(*exchange.context.metadata.view(), topic, exchange.context.topic_defaults)
+                        : Json::array();
   json["allowed"] = {{"read", may(kRead)},
                      {"write", may(kWrite)},
                      {"alter", may(kAlter)},
@@ -93,22 +75,9 @@ Result<admin::TopicChange> requested_change(const Parameters& parameters) {
   return api::change_from(options, parameters.configs());
 }
 
-/// Whether a topic that exists is what a request to create it asks for.
-Status check_same(const Exchange& exchange, const metadata::TopicInfo& topic, const admin::TopicChange& wanted) {
-  metadata::TopicOptions options = topic.options;
-  WALRUS_TRY(metadata::apply_settings(wanted.settings, options));
-  bool same = options == topic.options && wanted.partitions.value_or(topic.partitions) == topic.partitions &&
-              wanted.replicas.value_or(topic.replicas_wanted) == topic.replicas_wanted &&
-              wanted.segment_entries.value_or(topic.segment_entries) == topic.segment_entries;
-  if (wanted.configs) {
-    const admin::TopicDefaults& defaults = exchange.context.topic_defaults;
-    WALRUS_ASSIGN(const auto configs,
-                  admin::checked_configs(wanted.configs->set, topic.replicas_wanted, topic.configs));
-    for (const auto& config : admin::all_configs(*exchange.context.metadata.view(), topic, defaults)) {
-      same = same && (!configs.contains(config.name) || configs.at(config.name) == config.value);
-    }
-  }
-  return same ? Status() : fail(ErrorCode::kExists, "a topic of this name exists already, with other options");
+Handled defaults_response(Exchange& exchange) {
+  const metadata::ViewPtr view = exchange.context.metadata.view();
+  co_return json_response({{"settings", api::cluster_defaults_json(*view, exchange.context.topic_defaults)}});
 }
 
 }  // namespace
@@ -145,42 +114,55 @@ Handled list_topics(Exchange& exchange) {
 Handled get_topic(Exchange& exchange) { return topic_response(exchange, 200); }
 
 Handled create_topic(Exchange& exchange) {
-  WALRUS_CO_ASSIGN(const admin::TopicChange wanted, requested_change(exchange.parameters));
+  WALRUS_CO_ASSIGN(const admin::TopicChange settings, requested_change(exchange.parameters));
+  const admin::NewTopic wanted = api::new_topic(exchange.topic, settings);
   if (!exchange.context.metadata.view()->find_topic(exchange.topic)) {
-    const admin::NewTopic topic{.name = exchange.topic,
-                                .partitions = wanted.partitions,
-                                .replicas = wanted.replicas,
-                                .segment_entries = wanted.segment_entries.value_or(0),
-                                .settings = wanted.settings,
-                                .configs = wanted.configs ? wanted.configs->set : metadata::TopicConfigs(),
-                                .rotates_leader = true};
     const auto created = co_await exchange.context.changes.run(
-        admin::create_topic(exchange.call(), topic, exchange.context.topic_defaults));
+        admin::create_topic(exchange.call(), wanted, exchange.context.topic_defaults));
     if (created) co_return co_await topic_response(exchange, 201);
     if (created.error().code != ErrorCode::kExists || !exchange.context.metadata.view()->find_topic(exchange.topic)) {
       co_return fail(created.error());
     }
   }
   WALRUS_CO_ASSIGN(const metadata::TopicPtr topic, co_await find_topic(exchange, exchange.topic));
-  WALRUS_CO_TRY(check_same(exchange, *topic, wanted));
+  WALRUS_CO_TRY(admin::check_same(*exchange.context.metadata.view(), *topic, wanted, exchange.context.topic_defaults));
   co_return co_await topic_response(exchange, 200);
 }
 
 Handled alter_topic(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const admin::TopicChange change, requested_change(exchange.parameters));
-  const bool has_options =
-      change.partitions || change.replicas || change.segment_entries || change.settings.ByteSizeLong() > 0;
-  if (has_options == change.configs.has_value()) {
-    co_return fail(ErrorCode::kInvalidArgument,
-                   fmt::format("a request changes either configs, or some of: {}", kOptionNames));
+  if (!change.partitions && !change.replicas && change.aliased.empty() && !change.configs) {
+    co_return fail(ErrorCode::kInvalidArgument, fmt::format("a request changes configs, or some of: {}", kOptionNames));
   }
+  WALRUS_CO_ASSIGN(const admin::Call call, call_or_dry_run(exchange));
   WALRUS_CO_TRY(co_await exchange.context.changes.run(
-      admin::alter_topic(exchange.call(), exchange.topic, change, exchange.context.topic_defaults)));
+      admin::alter_topic(call, exchange.topic, change, exchange.context.topic_defaults)));
+  if (call.validate_only) co_return co_await preview_response(exchange, call);
   co_return co_await topic_response(exchange, 200);
 }
 
 Handled delete_topic(Exchange& exchange) {
-  return changed_by(exchange, admin::delete_topic(exchange.call(), exchange.topic, std::nullopt));
+  WALRUS_CO_ASSIGN(const bool skips_backup, exchange.parameters.flag("no_backup"));
+  WALRUS_CO_ASSIGN(const admin::Call call, call_or_dry_run(exchange));
+  const admin::TopicDeletion deletion{.name = exchange.topic, .skips_backup = skips_backup};
+  WALRUS_CO_TRY(co_await exchange.context.changes.run(admin::delete_topic(call, deletion, exchange.context.loop)));
+  if (call.validate_only) co_return co_await preview_response(exchange, call);
+  co_return no_content();
+}
+
+Handled get_defaults(Exchange& exchange) {
+  WALRUS_CO_TRY(co_await described_cluster(exchange));
+  co_return co_await defaults_response(exchange);
+}
+
+Handled alter_defaults(Exchange& exchange) {
+  WALRUS_CO_ASSIGN(const admin::ConfigChange change,
+                   admin::as_broker_configs(api::change_from({}, exchange.parameters.configs())));
+  WALRUS_CO_ASSIGN(const admin::Call call, call_or_dry_run(exchange));
+  WALRUS_CO_TRY(co_await exchange.context.changes.run(
+      admin::alter_cluster_defaults(call, change, exchange.context.topic_defaults)));
+  if (call.validate_only) co_return co_await preview_response(exchange, call);
+  co_return co_await defaults_response(exchange);
 }
 
 }  // namespace walrus::http

@@ -23,6 +23,7 @@
 #include "kafka/handlers/joint_response.h"
 #include "kafka/partitions.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/partitions/resolved_settings.h"
 
 namespace walrus::kafka {
 namespace {
@@ -39,7 +40,8 @@ DescribeConfigsResponse::Config describe(const admin::TopicConfig& config, Resou
                                                            : ConfigSource::kTopic;
   return {.name = config.name,
           .value = config.value,
-          .read_only = of_node && !config.is_cluster_wide,
+          // Tools that copy configs to Apache Kafka leave out the read-only ones.
+          .read_only = (of_node && !config.is_cluster_wide) || metadata::is_walrus_config(config.name),
           .is_default = config.is_default,
           .source = source_of(config, if_set),
           .type = static_cast<std::int8_t>(config.type)};
@@ -78,6 +80,7 @@ std::vector<admin::TopicConfig> configs_of_resource(const Context& context, cons
     const FoundTopic found = find_topic(caller, Operation::kDescribeConfigs, *view, resource_response.name);
     if (found.topic) {
       auto configs = admin::all_configs(*view, *found.topic, defaults);
+      std::erase_if(configs, [&](const auto& one) { return is_hidden(one) && !keys.contains(one.name); });
       if (keys.contains(admin::kOptionsConfig)) configs.push_back(admin::options_config(*found.topic));
       if (keys.contains(admin::kPromotionConfig)) configs.push_back(admin::promotion_config(*view, *found.topic));
       return configs;

@@ -117,6 +117,7 @@ void describe_new_topic(const Context& context, const Caller& caller, const meta
   topic_response.partitions = static_cast<std::int32_t>(topic.partitions);
   topic_response.replicas = static_cast<std::int16_t>(shown_replicas(context.options, *view, topic));
   for (admin::TopicConfig& config : admin::all_configs(*view, topic, defaults)) {
+    if (is_hidden(config)) continue;
     topic_response.configs->push_back({.name = std::move(config.name),
                                        .value = std::move(config.value),
                                        .source = source_of(config, ConfigSource::kTopic)});
@@ -188,7 +189,7 @@ io::Flow<> delete_one(const Context& context, const Caller& caller, const Status
   }
   if (!topic) co_return refuse(topic_response, Error{ErrorCode::kTopicNotFound, {}});
   topic_response.id = topic_uuid(*view, *topic);
-  note_outcome(topic_response, co_await admin::delete_topic(call, name, topic->id), true);
+  note_outcome(topic_response, co_await admin::delete_topic(call, {name, topic->id}, context.loop), true);
 }
 
 io::Flow<> add_partitions(const Context& context, const Caller& caller,

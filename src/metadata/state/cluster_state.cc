@@ -100,10 +100,12 @@ Status ClusterState::apply(Version index, const Command& command) {
       return set_topic_options(draft_, index, command.set_topic_options());
     case Command::kSetClusterDefaults:
       return set_cluster_defaults(draft_, index, command.set_cluster_defaults());
+    case Command::kMigrateTopicSettings:
+      return migrate_topic_settings(draft_, command.migrate_topic_settings());
     case Command::kTrimTopic:
       return trim_topic(draft_, command.trim_topic());
     case Command::kDeleteTopic:
-      return delete_topic(draft_, command.delete_topic());
+      return delete_topic(draft_, index, command.delete_topic());
     case Command::kFenceTopic:
       return fence_topic(draft_, command.fence_topic());
     case Command::kRegisterProducer:

@@ -23,6 +23,9 @@ void Draft::count_partition(const PartitionInfo* before, const PartitionInfo* af
   const auto compacted = [&](const PartitionInfo* one) -> std::size_t {
     return topics(one) > 0 && one->topic->options.compacted ? 1 : 0;
   };
+  const auto unmigrated = [&](const PartitionInfo* one) -> std::size_t {
+    return topics(one) > 0 && !one->topic->at_creation ? 1 : 0;
+  };
   const auto local = [](const PartitionInfo* one) -> std::size_t {
     return one != nullptr ? one->segments.local().size() : 0;
   };
@@ -30,6 +33,7 @@ void Draft::count_partition(const PartitionInfo* before, const PartitionInfo* af
   count(Table::kSegments, of_segments(before), of_segments(after));
   topic_count_ += topics(after) - topics(before);
   compacted_topics_ += compacted(after) - compacted(before);
+  unmigrated_topics_ += unmigrated(after) - unmigrated(before);
   local_segments_ += local(after) - local(before);
   count_open_segment(before, after);
 }

@@ -74,6 +74,10 @@ enum class Feature : std::uint8_t {
   kUnstableNodes = 12,    ///< kUnstable and kLinkSlow exist, and a failover avoids the leader that has failed
   kPartitionMemory = 13,  ///< the budget counts the memory of leaders and replicas, too (ADR 81)
   kSegmentMemory = 14,    ///< and that of the replicas of sealed segments
+  kChosenSettings = 14,   ///< a topic stores the settings that were chosen, and its defaults at creation (ADR 82)
+  kOneGroupName = 14,     ///< a consumer group takes over the cursor of its name; the shared cursor's use is stored
+  kSavedDeletions = 14,   ///< the deletion of a topic can wait for a checkpoint (ADR 83)
+  kBacklogAges = 14,      ///< mirrored partitions remember which records their source had at first
 };
 
 constexpr std::uint32_t level_of(Feature feature) { return static_cast<std::uint32_t>(feature); }

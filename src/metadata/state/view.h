@@ -27,6 +27,7 @@
 #include "metadata/state/feature_level.h"
 #include "metadata/state/nodes/degradation.h"
 #include "metadata/state/partition_iterator.h"
+#include "metadata/state/partitions/backlog.h"
 #include "metadata/state/partitions/cleaning.h"
 #include "metadata/state/partitions/segments.h"
 #include "metadata/state/partitions/topics.h"
@@ -91,9 +92,10 @@ struct PartitionInfo {
   Offset first_kept = {};     ///< earlier records were deleted by offset; their segment may still exist
   std::shared_ptr<const Cleaning> cleaning = never_cleaned();  ///< never null
   Version last_eviction = 0;
-  std::uint64_t epoch_shift = 0;             ///< added to Kafka's leader epochs; it grows at a restore
-  Offset restored_end = {};                  ///< where all epochs from before that restore end
-  std::vector<Truncation> truncations = {};  ///< the latest truncations since that restore, oldest first
+  std::shared_ptr<const Backlog> backlog = {};  ///< of a partition that a mirror has created
+  std::uint64_t epoch_shift = 0;                ///< added to Kafka's leader epochs; it grows at a restore
+  Offset restored_end = {};                     ///< where all epochs from before that restore end
+  std::vector<Truncation> truncations = {};     ///< the latest truncations since that restore, oldest first
 
   /// The first offset that is kept; records before it were trimmed.
   Offset start() const { return std::max(segments.front().base, first_kept); }
@@ -246,6 +248,8 @@ class View {
   std::size_t topic_count() const { return topic_count_; }
   /// The segments of all partitions in SegmentList::local().
   std::size_t local_segment_count() const { return local_segments_; }
+  /// Some topic lacks TopicInfo::at_creation.
+  bool has_unmigrated_topics() const { return unmigrated_topics_ > 0; }
   bool has_compacted_topics() const { return compacted_topics_ > 0; }
   /// The budget used by the entries that are counted as they change; usage_of() in budget.h adds the rest.
   const Usage& counted_usage() const { return usage_; }
@@ -277,6 +281,7 @@ class View {
   std::size_t topic_count_ = 0;
   std::size_t compacted_topics_ = 0;
   std::size_t local_segments_ = 0;
+  std::size_t unmigrated_topics_ = 0;
   Usage usage_;
   Version budget_since_ = 0;
   Version producer_snapshots_since_ = 0;

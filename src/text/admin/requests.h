@@ -19,9 +19,9 @@
 
 namespace walrus::text {
 
-/// REGISTER, TOPICS, DESCRIBE, ALTER, TRIM, DELETE, RECOVER
-TextFlow execute_topic_request(const admin::Call& call, const protocol::Request& request,
-                               admin::TopicDefaults defaults);
+/// REGISTER, CREATE, TOPICS, DESCRIBE, SETTINGS, DEFAULTS, ALTER, TRIM, DELETE, RECOVER
+TextFlow execute_topic_request(const admin::Call& call, const protocol::Request& request, admin::TopicDefaults defaults,
+                               io::Loop& loop);
 /// NODES, DRAIN, REMOVE
 TextFlow execute_node_request(const admin::Call& call, const protocol::Request& request);
 /// TRANSACTIONS, ABORT

@@ -53,9 +53,10 @@ std::string write_out(const protocol::FetchArguments& fetch) {
 
 std::string write_out(const protocol::Request& request, const protocol::GroupArguments& group) {
   const std::string named = std::string(request.topic) + " " + std::string(request.name);
-  if (request.verb == protocol::Verb::kForget) return "FORGET " + named;
+  const std::string kind = !group.of_kafka ? "" : *group.of_kafka ? " kind=kafka" : " kind=cursor";
+  if (request.verb == protocol::Verb::kForget) return "FORGET " + named + kind;
   if (request.verb == protocol::Verb::kCommit) return "COMMIT " + named + " " + write_out(group.position);
-  if (request.verb == protocol::Verb::kSeek) return "SEEK " + named + " " + write_out(group.position);
+  if (request.verb == protocol::Verb::kSeek) return "SEEK " + named + " " + write_out(group.position) + kind;
   return "READ " + named + write_out(group.bounds) + " wait=" + std::to_string(group.wait_ms) +
          (group.advance ? " commit=auto" : " commit=none");
 }
@@ -141,12 +142,23 @@ std::string write_out(const protocol::Request& request) {
     case protocol::Verb::kRecover:
       return std::string(request.topic) + " lose-data";
     case protocol::Verb::kRestore:
-      return "RESTORE " + topic + " at=" + std::to_string(request.get<protocol::RestoreTime>().ms) +
+      return "RESTORE " + topic +
+             (request.get<protocol::RestoreTime>().ms == 0
+                  ? ""
+                  : " at=" + std::to_string(request.get<protocol::RestoreTime>().ms)) +
              (request.name.empty() ? "" : " as=" + std::string(request.name));
     case protocol::Verb::kCheckpoint:
       return "CHECKPOINT wait=" + std::to_string(request.get<protocol::CheckpointWait>().ms);
     case protocol::Verb::kDelete:
-      return "DELETE " + topic;
+      return "DELETE " + topic + (request.get<protocol::DeleteOptions>().skips_backup ? " no-backup" : "");
+    case protocol::Verb::kCreate:
+      return "CREATE " + topic + topic_options;
+    case protocol::Verb::kSettings:
+      return "SETTINGS " + topic;
+    case protocol::Verb::kDefaults:
+      return "DEFAULTS " + std::string(request.payload);
+    case protocol::Verb::kPreview:
+      return "PREVIEW " + std::string(request.payload);
     case protocol::Verb::kScrub:
       return "SCRUB";
     case protocol::Verb::kNodes:

@@ -10,6 +10,7 @@
 
 #include "admin/topics.h"
 #include "base/limits.h"
+#include "metadata/state/partitions/resolved_settings.h"
 #include "metadata/state/partitions/topic_settings.h"
 
 namespace walrus::admin {
@@ -18,13 +19,14 @@ namespace {
 using metadata::TopicConfigs;
 using testing::HasSubstr;
 
-/// A topic whose configs were set through a Kafka client.
+/// A topic of an earlier level, whose configs were set through a Kafka client.
 metadata::TopicInfo topic_with(const TopicConfigs& configs, std::uint32_t replicas = 3) {
   metadata::TopicInfo topic;
   topic.replicas_wanted = replicas;
-  EXPECT_TRUE(metadata::apply_settings(settings_from(configs, {}), topic.options));
   topic.configs = configs;
-  topic.effective = metadata::parse_configs(topic);
+  topic.at_creation.emplace();
+  metadata::resolve_settings(topic);
+  topic.at_creation.reset();
   return topic;
 }
 
@@ -128,11 +130,12 @@ TEST(TopicConfigs, ThatAreMisspeltAreRefusedWithTheNearestName) {
 
 TEST(TopicConfigs, ThatAnEarlierVersionHasStoredDoNotStandInTheWayOfAChange) {
   const auto topic = topic_with({{"my.own", "x"}, {"segment.bytes", "100"}});
-  const auto command = plan_options(topic, {.configs = ConfigChange{.set = {{"retention.ms", " 5 "}}}}, {});
+  const auto command =
+      plan_options(*metadata::View::empty(), topic, {.configs = ConfigChange{.set = {{"retention.ms", " 5 "}}}}, {});
   ASSERT_TRUE(command);
   EXPECT_EQ(*metadata::read_configs(command->set_topic_options().configs()),
             (TopicConfigs{{"my.own", "x"}, {"retention.ms", "5"}, {"segment.bytes", "100"}}));
-  EXPECT_FALSE(plan_options(topic, {.configs = ConfigChange{.set = {{"my.own", "y"}}}}, {}));
+  EXPECT_FALSE(plan_options(*metadata::View::empty(), topic, {.configs = ConfigChange{.set = {{"my.own", "y"}}}}, {}));
 }
 
 TEST(TopicConfigs, OfATopicThatIsOlderThanTheDefaultsAreShownAndKeptAsTheyHold) {
@@ -140,23 +143,26 @@ TEST(TopicConfigs, OfATopicThatIsOlderThanTheDefaultsAreShownAndKeptAsTheyHold) 
   const auto topic = topic_with({});
   EXPECT_EQ(value_of(topic, "retention.ms", defaults), "-1");
   EXPECT_EQ(value_of(topic, "max.message.bytes", defaults), "33554432");
-  const auto kept = plan_options(topic, {.configs = ConfigChange{.set = {{"segment.ms", "7"}}}}, defaults)
-                        ->set_topic_options()
-                        .settings();
+  const auto kept =
+      plan_options(*metadata::View::empty(), topic, {.configs = ConfigChange{.set = {{"segment.ms", "7"}}}}, defaults)
+          ->set_topic_options()
+          .settings();
   EXPECT_EQ(kept.retention_ms(), 0U);
-  EXPECT_EQ(kept.max_message_bytes(), 33'554'432U);
-  EXPECT_EQ(plan_options(topic, {.configs = ConfigChange{.unset = {"retention.ms"}}}, defaults)
-                ->set_topic_options()
-                .settings()
-                .retention_ms(),
-            1'000U);
+  EXPECT_EQ(kept.max_message_bytes(), 0U);
+  EXPECT_EQ(
+      plan_options(*metadata::View::empty(), topic, {.configs = ConfigChange{.unset = {"retention.ms"}}}, defaults)
+          ->set_topic_options()
+          .settings()
+          .retention_ms(),
+      1'000U);
 }
 
 TEST(TopicConfigs, ChangeATopicExactlyIfTheyAreListedAsHavingAnEffect) {
   const TopicConfigs other_values{{"cleanup.policy", "compact"},
                                   {"compression.type", "gzip"},
                                   {"message.timestamp.type", "LogAppendTime"},
-                                  {"remote.log.copy.disable", "true"}};
+                                  {"remote.log.copy.disable", "true"},
+                                  {"walrus.fsync", "never"}};
   const TopicConfigs codec_of_level{
       {"compression.gzip.level", "gzip"}, {"compression.lz4.level", "lz4"}, {"compression.zstd.level", "zstd"}};
   EXPECT_EQ(topic_with({}).effective, metadata::EffectiveConfigs());
@@ -168,7 +174,8 @@ TEST(TopicConfigs, ChangeATopicExactlyIfTheyAreListedAsHavingAnEffect) {
     const metadata::TopicInfo plain = topic_with(configs);
     configs[name] = other_values.contains(name) ? other_values.at(name) : usual;
     const metadata::TopicInfo topic = topic_with(configs);
-    const bool changes = topic.options != plain.options || topic.effective != plain.effective;
+    const bool changes =
+        topic.options != plain.options || topic.effective != plain.effective || topic.segment_entries != 0;
     EXPECT_EQ(changes, config.effect == KnownConfig::Effect::kActs) << name;
   }
 }
@@ -185,16 +192,29 @@ TEST(TopicConfigs, OfAnEarlierVersionMayBeAnyText) {
                         .segment_bytes = limits::kMinSegmentBytes, .timestamp_after_ms = 9, .timestamp_before_ms = 9}));
 }
 
-TEST(TopicConfigs, AreInTheManualUnderWhatTheyDo) {
+std::string reference_table(KnownConfig::Effect effect) {
+  const auto code = [](std::string_view text) { return text.empty() ? "" : "`" + std::string(text) + "`"; };
+  const bool acts = effect == KnownConfig::Effect::kActs;
+  std::string table =
+      acts ? "| setting | alias | default | meaning |\n|---|---|---|---|\n" : "| config | why |\n|---|---|\n";
+  for (const KnownConfig& config : known_configs()) {
+    if (config.effect != effect) continue;
+    table += "| " + code(config.name) + " | ";
+    const std::string value = config.value == "9223372036854775807" ? "no limit" : code(config.value);
+    if (acts)
+      table += code(config.alias) + " | " + value + (config.flag.empty() ? "" : ", or " + code(config.flag)) + " | ";
+    table += std::string(config.help.documentation) + " |\n";
+  }
+  return table;
+}
+
+TEST(TopicConfigs, HaveTheirTablesInTheManual) {
   std::ifstream page(WALRUS_DOCS_DIR "/reference/topic-configs.md");
   std::string text;
   std::getline(page, text, '\0');
-  const std::size_t without_effect = text.find("## Configs without an effect");
-  ASSERT_NE(without_effect, std::string::npos);
-  for (const KnownConfig& config : known_configs()) {
-    const bool acts = config.effect == KnownConfig::Effect::kActs;
-    EXPECT_THAT(acts ? text.substr(0, without_effect) : text.substr(without_effect),
-                HasSubstr('`' + std::string(config.name) + '`'));
+  for (const auto effect : {KnownConfig::Effect::kActs, KnownConfig::Effect::kNone}) {
+    const std::string table = reference_table(effect);
+    EXPECT_TRUE(text.contains("\n\n" + table + "\n")) << "the page needs this table:\n" << table;
   }
 }
 

@@ -40,7 +40,7 @@ class TopicsOfAnyProtocol : public testing::Test {
     return answer(delete_records(
         call(), {.partition = partition, .before = Offset(before), .high_watermark = Offset(committed)}));
   }
-  Status remove(const std::string& topic) { return answer(delete_topic(call(), topic, std::nullopt)); }
+  Status remove(const std::string& topic) { return answer(delete_topic(call(), {topic}, loop_)); }
   Call call() { return Call::of_node(client_); }
   template <class T>
   Result<T> answer(io::Flow<Result<T>> flow) {
@@ -123,11 +123,7 @@ TEST_F(TopicsOfAnyProtocol, LoseExactlyTheRecordsThatAreDeleted) {
 
 TEST_F(TopicsOfAnyProtocol, GetNoRetentionByAnOptionIfTheyAreOnlyCompacted) {
   ASSERT_TRUE(create({.name = "logs", .configs = {{"cleanup.policy", "compact"}}}));
-  const auto set_retention = [this] {
-    TopicChange change;
-    change.settings.set_retention_ms(1'000);
-    return alter("logs", std::move(change));
-  };
+  const auto set_retention = [this] { return alter("logs", {.aliased = configs_of_aliases({.retention_ms = 1'000})}); };
   EXPECT_THAT(set_retention().error().detail, HasSubstr("cleanup.policy=compact,delete"));
   ASSERT_TRUE(configure("logs", {.set = {{"cleanup.policy", "compact,delete"}}}));
   EXPECT_TRUE(set_retention());
@@ -154,20 +150,19 @@ TEST_F(TopicsOfAnyProtocol, HaveTheirOwnRetentionOrElseTheClustersOrElseTheNodes
       return value ? ConfigChange{.set = {{config, value == 0U ? "-1" : std::to_string(*value)}}}
                    : ConfigChange{.unset = {config}};
     };
-    metadata::TopicSettings option;
-    if (value) option.set_retention_ms(*value);
+    const metadata::TopicConfigs option = configs_of_aliases({.retention_ms = value});
     const std::string name = std::to_string(random() % 30);
     const bool by_option = value && random() % 2 == 0;
     if (random() % 3 == 0) {
       ASSERT_TRUE(answer(alter_cluster_defaults(call(), change_of("log.retention.ms"), node)));
       of_cluster = value;
     } else if (own.insert_or_assign(name, value).second) {
-      ASSERT_TRUE(create(by_option ? NewTopic{.name = name, .settings = option, .rotates_leader = true}
+      ASSERT_TRUE(create(by_option ? NewTopic{.name = name, .aliased = option, .is_native = true}
                                    : NewTopic{.name = name, .partitions = 2, .configs = change_of("retention.ms").set},
                          node));
     } else {
       ASSERT_TRUE(answer(alter_topic(
-          call(), name, by_option ? TopicChange{.settings = option} : TopicChange{.configs = change_of("retention.ms")},
+          call(), name, by_option ? TopicChange{.aliased = option} : TopicChange{.configs = change_of("retention.ms")},
           node)));
     }
     metadata::ClusterState restored;
@@ -178,6 +173,28 @@ TEST_F(TopicsOfAnyProtocol, HaveTheirOwnRetentionOrElseTheClustersOrElseTheNodes
       ASSERT_EQ(topic.options.retention_ms, chosen.value_or(of_cluster.value_or(1))) << each << " at step " << step;
       ASSERT_EQ(configs_of(topic, node).contains("retention.ms"), chosen.has_value()) << each << " at step " << step;
     }
+  }
+}
+
+TEST_F(TopicsOfAnyProtocol, TakeAnyMixOfNamesAtEveryLevel) {
+  for (const std::string name : {"before", "after"}) {
+    ASSERT_TRUE(create({.name = name,
+                        .configs = {{"compression.type", "zstd"}},
+                        .aliased = configs_of_aliases({.segment_entries = 9, .retention_ms = 5})}));
+    const auto changed = alter(name, {.partitions = 2,
+                                      .aliased = configs_of_aliases({.retention_ms = 0, .retention_records = 4}),
+                                      .configs = ConfigChange{.set = {{"walrus.fsync", "never"}}}});
+    ASSERT_TRUE(changed) << changed.error().message();
+    EXPECT_EQ((*changed)->partitions, 2U);
+    EXPECT_EQ((*changed)->segment_entries, 9U);
+    EXPECT_EQ((*changed)->effective.compression, metadata::CompressionType::kZstd);
+    EXPECT_EQ((*changed)->options,
+              (metadata::TopicOptions{.fsync = SyncPolicy{.kind = SyncPolicy::Kind::kNever}, .retention_records = 4}));
+    const auto twice = alter(name, {.aliased = configs_of_aliases({.retention_ms = 0}),
+                                    .configs = ConfigChange{.set = {{"retention.ms", "0"}}}});
+    EXPECT_THAT(twice.error().detail, HasSubstr("retention_ms and retention.ms are one setting"));
+    EXPECT_EQ((*configure(name, {.replace_all = true}))->options, (*changed)->options);
+    cluster_.raise_level();
   }
 }
 

@@ -13,19 +13,17 @@ TEST(SharedForms, BytesThatAreNotUtf8AreReplaced) { EXPECT_EQ(json_text(Json("a\
 
 TEST(SharedForms, AConfigWithoutAValueIsUnset) {
   const auto change = change_from({}, {{"segment.ms", "1000"}, {"retention.ms", std::nullopt}});
-  ASSERT_TRUE(change && change->configs);
-  EXPECT_EQ(change->configs->set.size(), 1U);
-  EXPECT_EQ(change->configs->set.at("segment.ms"), "1000");
-  EXPECT_EQ(change->configs->unset, std::vector<std::string>{"retention.ms"});
+  ASSERT_TRUE(change.configs);
+  EXPECT_EQ(change.configs->set.size(), 1U);
+  EXPECT_EQ(change.configs->set.at("segment.ms"), "1000");
+  EXPECT_EQ(change.configs->unset, std::vector<std::string>{"retention.ms"});
 }
 
-TEST(SharedForms, OptionsThatConfigsCouldContradictAreRefusedBesideThem) {
-  protocol::TopicOptions options;
-  options.partitions = 2;
-  EXPECT_TRUE(change_from(options, {{"retention.ms", "5"}}));
-  options.retention_ms = 7;
-  EXPECT_EQ(change_from(options, {{"retention.ms", "5"}}).error().code, ErrorCode::kInvalidArgument);
-  EXPECT_EQ(change_from(options, {}).value().settings.retention_ms(), 7U);
+TEST(SharedForms, AnAliasKeepsItsMeaningAndMustNotContradictItsSetting) {
+  EXPECT_EQ(change_from({.retention_ms = 0}, {}).aliased, (metadata::TopicConfigs{{"retention.ms", "-1"}}));
+  EXPECT_TRUE(change_from({.retention_ms = 5}, {{"retention.ms", "5"}}).with_aliased());
+  EXPECT_EQ(change_from({.retention_ms = 7}, {{"retention.ms", "5"}}).with_aliased().error().code,
+            ErrorCode::kInvalidArgument);
 }
 
 TEST(SharedForms, AnOptionWithoutALimitIsNull) {

@@ -213,7 +213,8 @@ TEST_F(GroupTest, TheCursorOfGetIsTheGroupShared) {
   get(3, "logs");
   settle();
   EXPECT_EQ(replies().back(), "OK 1");
-  EXPECT_EQ(now(ask(1, Verb::kForget, "_shared")), "ERR invalid argument: the group of GET stays what it is");
+  EXPECT_EQ(now(ask(1, Verb::kForget, "_shared")), "OK");
+  EXPECT_EQ(read_now(3, "_shared", {.bounds = {.records = 1}}), numbers(0, 1));
 }
 
 TEST_F(GroupTest, CursorsTellsWhereTheGroupsStandAndHowFarTheyLag) {

@@ -48,7 +48,8 @@ class KafkaGroups : public testing::Test {
   }
   Result<GroupResponse> execute(const GroupVerb& verb) {
     std::optional<Result<GroupResponse>> answer;
-    change_kafka_group(metadata_, loop_, logs_, {.verb = verb, .group = "billing"},
+    change_kafka_group(metadata_, loop_, *state_.view()->find_partition(logs_), Offset(15),
+                       {.verb = verb, .group = "billing"},
                        [&](Result<GroupResponse> given) { answer = std::move(given); });
     EXPECT_TRUE(world_.run_until([&] { return answer.has_value(); }, std::chrono::seconds(5)));
     return *answer;
@@ -77,6 +78,7 @@ TEST_F(KafkaGroups, AreMovedWhileTheyHaveNoMembers) {
   EXPECT_EQ(execute(verbs::Seek{Offset(3)}).error().code, ErrorCode::kRefused);
   set_members(2, 0);
   EXPECT_EQ(execute(verbs::Seek{Offset(3)})->first, Offset(3));
+  EXPECT_EQ(execute(verbs::Seek{Offset(16)}).error().code, ErrorCode::kOffsetOutOfRange);
   EXPECT_EQ(rows()[0]["offset"], 3);
 }
 

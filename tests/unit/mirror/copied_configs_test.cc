@@ -23,11 +23,11 @@ std::vector<metadata::TopicConfigs> ways_to_retain() {
 }
 
 bool keeps_all_that(const metadata::TopicConfigs& configs, const metadata::TopicConfigs& other_configs) {
-  const metadata::TopicSettings one = admin::settings_from(configs, {});
-  const metadata::TopicSettings other = admin::settings_from(other_configs, {});
+  const metadata::TopicOptions one = admin::options_from(configs, {});
+  const metadata::TopicOptions other = admin::options_from(other_configs, {});
   // A limit of 0 means no limit. Subtracting 1 wraps it to the greatest number.
-  return one.compacted() <= other.compacted() && one.retention_ms() - 1 >= other.retention_ms() - 1 &&
-         one.retention_bytes() - 1 >= other.retention_bytes() - 1;
+  return one.compacted <= other.compacted && one.retention_ms - 1 >= other.retention_ms - 1 &&
+         one.retention_bytes - 1 >= other.retention_bytes - 1;
 }
 
 TEST(CopiedConfigs, AStandbyKeepsAllThatEitherSideKeptAndSaysWhenThatIsMore) {

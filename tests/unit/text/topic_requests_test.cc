@@ -16,8 +16,8 @@ class TopicsTest : public BrokerTest {
   explicit TopicsTest(std::uint64_t segment_entries = 1000) : BrokerTest(2, segment_entries), view_(cluster_, loop_) {}
 
   void start(const protocol::Request& request, auto done) {
-    const auto serve = [call = admin::Call::of_node(view_)](const protocol::Request& own) {
-      return text::execute_topic_request(call, own, {});
+    const auto serve = [this, call = admin::Call::of_node(view_)](const protocol::Request& own) {
+      return text::execute_topic_request(call, own, {}, loop_);
     };
     flows_.start(text::with_own_request(request, serve), std::move(done));
   }

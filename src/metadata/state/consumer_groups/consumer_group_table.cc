@@ -3,7 +3,9 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <map>
 #include <memory>
+#include <ranges>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,6 +16,7 @@
 #include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/consumer_groups/group_config_table.h"
 #include "metadata/state/consumer_groups/group_names.h"
+#include "metadata/state/cursors/cursor_table.h"
 #include "metadata/state/mirrors/copied_offsets.h"
 #include "metadata/state/transactions/transaction_table.h"
 
@@ -69,6 +72,30 @@ void drop_pending(const PositionChanges& newer, std::optional<ProducerId> produc
 void set_positions(const PositionChanges& positions, ConsumerGroup& group) {
   group.positions.apply(positions);
   drop_pending(positions, std::nullopt, group);
+}
+
+/// One name is one group: in each topic where the accepted `positions` are new, the cursors of the group's name become
+/// its offsets. Its members have started from them.
+void take_over_cursors(Draft& draft, const std::string& name, const ConsumerGroup& before,
+                       const PositionChanges& positions, ConsumerGroup& after) {
+  if (!draft.has(Feature::kOneGroupName) || name == kSharedGroup) return;
+  std::map<PartitionId, std::pair<TopicPtr, std::int64_t>> topics;  // with the time of the commit
+  for (const ConsumerPositions::Change& change : positions) {
+    if (change.forget || before.positions.find(change.position.partition) != nullptr) continue;
+    const PartitionPtr found = draft.find_partition(change.position.partition);
+    if (found) topics[found->topic->id] = {found->topic, change.position.committed_ms};
+  }
+  for (const auto& [topic, time_ms] : std::views::values(topics)) {
+    for (std::uint32_t index = 0; index < topic->partitions; ++index) {
+      const PartitionPtr partition = draft.find_partition(*topic, index);
+      const GroupInfo* const cursor = draft.groups(*partition)->find(name);
+      if (cursor == nullptr || cursor->of_share_group() || before.positions.find(partition->id) != nullptr) continue;
+      const ConsumerPositions::Change first{
+          {.partition = partition->id, .offset = cursor->offset, .committed_ms = time_ms}};
+      if (after.positions.find(partition->id) == nullptr) after.positions.apply({&first, 1});
+      erase_cursor(draft, *partition, name);
+    }
+  }
 }
 
 void add_pending(const PositionChanges& positions, ProducerId producer, ConsumerGroup& group) {
@@ -188,6 +215,9 @@ Status change_consumer_group(Draft& draft, Version index, const CommitOffsets::C
     add_piece(piece, space_for_members(draft, *before, piece.total_bytes()), *after);
   }
   WALRUS_TRY(check_former_limit(draft, before.get(), *after));
+  if (after->positions.size() > before->positions.size()) {
+    take_over_cursors(draft, change.group(), *before, positions, *after);
+  }
   put_consumer_group(draft, change.group(), std::move(after));
   return {};
 }
@@ -266,6 +296,7 @@ void end_pending_positions(Draft& draft, Version index, const std::string& group
       PositionChanges positions;
       pending.positions.each([&](const ConsumerPosition& position) { positions.push_back({.position = position}); });
       set_positions(positions, *after);
+      take_over_cursors(draft, group, *before, positions, *after);
     } else {
       pending.positions.each([&](const ConsumerPosition& position) {
         may_lose_topic = may_lose_topic || after->positions.find(position.partition) == nullptr;

@@ -10,6 +10,7 @@
 
 #include "base/limits.h"
 #include "metadata/state/budget.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/cursors/queue_message.h"
 
 namespace walrus::metadata {
@@ -69,7 +70,8 @@ Result<GroupInfo> read_group(const Snapshot::Group& from) {
                   .queue = nullptr,
                   .reads = from.reads(),
                   .changed = from.changed(),
-                  .mirrored = from.mirrored()};
+                  .mirrored = from.mirrored(),
+                  .active_minutes = static_cast<std::uint8_t>(from.active_minutes())};
   if (from.has_queue()) {
     WALRUS_ASSIGN(QueueInfo queue, queue_from(from.queue(), group.offset));
     group.queue = std::make_shared<const QueueInfo>(std::move(queue));
@@ -98,6 +100,7 @@ Status commit_cursor(Draft& draft, const CommitCursors::Position& position) {
     if (meant) erase_cursor(draft, *partition, name);
     return {};
   }
+  if (!known && is_taken_over(draft, *partition, name)) return {};
   // The last proposal of one owner wins, in whatever order the proposals arrive. Without a revision, the highest offset
   // wins.
   const bool newer = position.revision() != 0 ? position.revision() > before.revision : offset > before.offset;
@@ -114,7 +117,8 @@ Status commit_cursor(Draft& draft, const CommitCursors::Position& position) {
                   .revision = std::max(position.revision(), before.revision),
                   .queue = nullptr,
                   .reads = position.reads(),
-                  .changed = budgeted ? draft.version() : 0};
+                  .changed = budgeted ? draft.version() : 0,
+                  .active_minutes = static_cast<std::uint8_t>(position.active_minutes())};
   if (position.has_queue()) {
     WALRUS_ASSIGN(QueueInfo queue, queue_from(position.queue(), offset));
     after.queue = std::make_shared<const QueueInfo>(std::move(queue));
@@ -157,6 +161,12 @@ void erase_cursor(Draft& draft, const PartitionInfo& partition, const std::strin
   Groups& groups = groups_for_writing(draft, partition);
   account(draft, partition, name, groups.find(name), nullptr);
   groups.erase(name);
+}
+
+bool is_taken_over(const View& view, const PartitionInfo& partition, const std::string& name) {
+  if (!view.has(Feature::kOneGroupName) || view.groups(partition)->contains(name)) return false;
+  const ConsumerGroupPtr group = name != kSharedGroup ? find_consumer_group(view, name) : nullptr;
+  return group && group->type != GroupType::kShare && group->positions.find(partition.id) != nullptr;
 }
 
 void forget_cursors(Draft& draft, const PartitionInfo& partition) {
@@ -207,6 +217,7 @@ void write_cursor(const std::string& name, const GroupInfo& from, Snapshot::Grou
   to.set_reads(from.reads);
   to.set_changed(from.changed);
   to.set_mirrored(from.mirrored);
+  to.set_active_minutes(from.active_minutes);
   if (from.queue) *to.mutable_queue() = to_message(*from.queue);
 }
 

@@ -17,6 +17,8 @@ void advance_shared_cursor(Draft& draft, const PartitionInfo& partition, Offset 
 void put_cursor(Draft& draft, const PartitionInfo& partition, const std::string& name, GroupInfo after);
 /// REQUIRES: the cursor exists.
 void erase_cursor(Draft& draft, const PartitionInfo& partition, const std::string& name);
+/// A consumer group has the name in this partition, and no cursor can get it.
+bool is_taken_over(const View& view, const PartitionInfo& partition, const std::string& name);
 /// Removes all cursors of a partition that is being deleted.
 void forget_cursors(Draft& draft, const PartitionInfo& partition);
 /// The offset of the cursor that has read furthest, if that offset is past `end`.

@@ -97,6 +97,13 @@ struct GroupInfo {
   bool reads = false;                      ///< clients READ or COMMIT with it, so a LEASE does not make it a work queue
   std::uint64_t changed = 0;               ///< Raft index; only of a share group's queue, from Feature::kBudget on
   bool mirrored = false;                   ///< a mirror has copied it, and no client has used it here since
+  /// Of the shared cursor: in how many different minutes it has moved, up to kMinutesOfUse.
+  std::uint8_t active_minutes = 0;
+
+  /// A look at a topic moves the shared cursor, too, but only a service moves it so often.
+  static constexpr std::uint8_t kMinutesOfUse = 5;
+  /// Only SEEK has used the cursor, as before the first start of a consumer.
+  bool is_unread() const { return !reads && !queue; }
 
   /// A work queue that a share group has never used does not belong to that group, even if it has the group's name.
   bool of_share_group() const { return queue && queue->settings.of_share_group; }

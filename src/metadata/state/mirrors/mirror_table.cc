@@ -16,6 +16,7 @@
 #include "metadata/state/mirrors/reversal_table.h"
 #include "metadata/state/partitions/cluster_defaults.h"
 #include "metadata/state/partitions/segment_table.h"
+#include "metadata/state/partitions/topic_settings.h"
 #include "metadata/state/partitions/topic_table.h"
 
 namespace walrus::metadata {
@@ -184,6 +185,12 @@ void release_topic(Draft& draft, Version index, MirrorInfo& mirror, const TopicI
   std::erase_if(mirror.notices, [&](const MirrorNotice& notice) { return notice.topic() == before.name; });
   auto topic = std::make_shared<TopicInfo>(before);
   topic->mirror.clear();
+  if (topic->at_creation && !topic->effective.compact_only) {
+    // The source's retention becomes the topic's own, so that no later default shortens it.
+    for (const auto& config : configs_of_options(topic->options)) {
+      if (config.first.starts_with("retention.")) topic->configs.insert(config);
+    }
+  }
   inherit_keeping_options(*topic, draft.cluster_defaults());
   topic->options_version = index;  // so that configs which the mirror is just copying are refused
   replace_topic(draft, topic, topic->partitions);

@@ -1,11 +1,11 @@
 #include "metadata/state/partitions/cluster_defaults.h"
 
-#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "metadata/state/partitions/resolved_settings.h"
 #include "metadata/state/partitions/topic_settings.h"
 #include "metadata/state/partitions/topic_table.h"
 
@@ -44,49 +44,87 @@ TopicConfigsPtr shared_unless_empty(TopicConfigs configs) {
   return configs.empty() ? nullptr : std::make_shared<const TopicConfigs>(std::move(configs));
 }
 
+/// A SetClusterDefaults, as it is applied to each topic.
+struct DefaultsChange {
+  TopicConfigs before;
+  TopicConfigs after;
+  TopicConfigs replaced = {};    ///< the node's values of the options that get a cluster-wide default now
+  TopicConfigs reinstated = {};  ///< and of those that lose it
+
+  static Result<DefaultsChange> of(const SetClusterDefaults& command) {
+    WALRUS_ASSIGN(TopicConfigs after, read_configs(command.configs()));
+    WALRUS_ASSIGN(TopicConfigs before, read_configs(command.expected()));
+    TopicOptions node_options;
+    WALRUS_TRY(apply_settings(command.node_defaults(), node_options));
+    DefaultsChange change{.before = std::move(before), .after = std::move(after)};
+    for (const auto& [name, value] : configs_of_options(node_options)) {
+      if (change.after.contains(name) && !change.before.contains(name)) change.replaced.emplace(name, value);
+      if (change.before.contains(name) && !change.after.contains(name)) change.reinstated.emplace(name, value);
+    }
+    return change;
+  }
+
+  void apply(TopicInfo& topic, const TopicConfigsPtr& defaults) const {
+    if (!topic.at_creation) {
+      keep_options(topic, replaced);
+      topic.options = options_with(topic, reinstated);
+    }
+    inherit_defaults(topic, defaults);
+  }
+};
+
+std::vector<TopicPtr> all_topics(const View& view) {
+  std::vector<TopicPtr> topics;
+  for (const auto& [name, partition] : view.partitions()) {
+    if (partition->index == 0) topics.push_back(partition->topic);
+  }
+  return topics;
+}
+
 }  // namespace
 
 void inherit_defaults(TopicInfo& topic, const TopicConfigsPtr& defaults) {
   topic.inherited = topic.mirror.empty() ? defaults : nullptr;
+  if (topic.at_creation) return resolve_settings(topic);
   if (topic.inherited) topic.options = options_with(topic, *topic.inherited);
   topic.effective = parse_configs(topic);
-  if (!topic.configs.contains("min.insync.replicas")) {
-    // A default that is meant for three replicas must not stop the writers of a topic with one.
-    topic.effective.min_insync_replicas = std::min(topic.effective.min_insync_replicas, topic.replicas_wanted / 2 + 1);
-  }
 }
 
 void inherit_keeping_options(TopicInfo& topic, const TopicConfigsPtr& defaults) {
+  if (topic.at_creation) {
+    topic.inherited = topic.mirror.empty() ? defaults : nullptr;
+    return resolve_keeping_options(topic);
+  }
   if (defaults && topic.mirror.empty()) keep_options(topic, *defaults);
   inherit_defaults(topic, defaults);
 }
 
-Status set_cluster_defaults(Draft& draft, Version index, const SetClusterDefaults& command) {
-  WALRUS_ASSIGN(const TopicConfigs after, read_configs(command.configs()));
-  WALRUS_ASSIGN(const TopicConfigs expected, read_configs(command.expected()));
-  TopicOptions node_options;
-  WALRUS_TRY(apply_settings(command.node_defaults(), node_options));
-  const TopicConfigs before = with_defaults({}, draft.cluster_defaults());
-  if (after == before) return {};
-  if (before != expected) return fail(ErrorCode::kConflict, "the cluster-wide defaults were changed meanwhile");
+Result<TopicInfo> after_cluster_defaults(TopicInfo topic, const SetClusterDefaults& command) {
+  WALRUS_ASSIGN(const DefaultsChange change, DefaultsChange::of(command));
+  if (topic.mirror.empty()) change.apply(topic, shared_unless_empty(change.after));
+  return topic;
+}
 
-  // The node's values of the options that get a cluster-wide default now, and of those that lose it.
-  TopicConfigs replaced;
-  TopicConfigs reinstated;
-  for (const auto& [name, value] : configs_of_options(node_options)) {
-    if (after.contains(name) && !before.contains(name)) replaced.emplace(name, value);
-    if (before.contains(name) && !after.contains(name)) reinstated.emplace(name, value);
+Status migrate_topic_settings(Draft& draft, const MigrateTopicSettings& command) {
+  TopicOptions node_defaults;
+  WALRUS_TRY(apply_settings(command.node_defaults(), node_defaults));
+  for (const TopicPtr& old : all_topics(draft)) {
+    if (old->at_creation) continue;
+    replace_topic(draft, std::make_shared<const TopicInfo>(with_chosen_settings(*old, node_defaults)), old->partitions);
   }
-  draft.set_cluster_defaults(shared_unless_empty(after));
-  std::vector<TopicPtr> topics;
-  for (const auto& [name, partition] : draft.partitions()) {
-    if (partition->index == 0 && partition->topic->mirror.empty()) topics.push_back(partition->topic);
-  }
-  for (const TopicPtr& old : topics) {
+  return {};
+}
+
+Status set_cluster_defaults(Draft& draft, Version index, const SetClusterDefaults& command) {
+  WALRUS_ASSIGN(const DefaultsChange change, DefaultsChange::of(command));
+  const TopicConfigs present = with_defaults({}, draft.cluster_defaults());
+  if (change.after == present) return {};
+  if (change.before != present) return fail(ErrorCode::kConflict, "the cluster-wide defaults were changed meanwhile");
+  draft.set_cluster_defaults(shared_unless_empty(change.after));
+  for (const TopicPtr& old : all_topics(draft)) {
+    if (!old->mirror.empty()) continue;
     const auto topic = std::make_shared<TopicInfo>(*old);
-    keep_options(*topic, replaced);
-    topic->options = options_with(*topic, reinstated);
-    inherit_defaults(*topic, draft.cluster_defaults());
+    change.apply(*topic, draft.cluster_defaults());
     if (topic->options != old->options || topic->effective != old->effective || topic->configs != old->configs) {
       topic->options_version = index;
     }

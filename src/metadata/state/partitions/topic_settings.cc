@@ -208,6 +208,10 @@ EffectiveConfigs parse_configs(const TopicInfo& topic) {
     to.merged_bytes = std::min(to.merged_bytes, retained / limits::kRetentionShares);
   }
 
+  if (!topic.configs.contains("min.insync.replicas")) {
+    // A default that is meant for three replicas must not stop the writers of a topic with one.
+    to.min_insync_replicas = std::min(to.min_insync_replicas, topic.replicas_wanted / 2 + 1);
+  }
   to.takes_dead_letters = set.text(kTakesDeadLettersConfig) != "false";
   return to;
 }

@@ -18,6 +18,7 @@
 #include "metadata/state/partitions/cleaning_table.h"
 #include "metadata/state/partitions/cluster_defaults.h"
 #include "metadata/state/partitions/leader_epochs.h"
+#include "metadata/state/partitions/resolved_settings.h"
 #include "metadata/state/partitions/segment_table.h"
 #include "metadata/state/partitions/topic_settings.h"
 #include "metadata/state/transactions/transaction_index.h"
@@ -46,6 +47,7 @@ Result<TopicInfo> empty_topic(Version index, const auto& command) {
                   .options_version = index};
   WALRUS_TRY(apply_settings(command.settings(), topic.options));
   WALRUS_ASSIGN(topic.configs, read_configs(command.configs()));
+  if (command.has_at_creation()) WALRUS_TRY(apply_settings(command.at_creation(), topic.at_creation.emplace()));
   return topic;
 }
 
@@ -71,6 +73,19 @@ Status check_count(const Draft& draft, const TopicInfo& topic, std::uint32_t cou
   return {};
 }
 
+/// Null unless a mirror creates the partition, and its source has records.
+std::shared_ptr<const Backlog> backlog_of(const Draft& draft, Version index, const MirroredPartitions& mirrored,
+                                          int position) {
+  if (!draft.has(Feature::kBacklogAges) || position >= mirrored.ends_size()) return nullptr;
+  const MirrorPtr mirror = find_mirror(draft, mirrored.mirror());
+  if (!mirror || mirrored.ends(position) <= mirrored.starts(position)) return nullptr;
+  return std::make_shared<const Backlog>(
+      Backlog{.end = Offset(mirrored.ends(position)),
+              .version = index,
+              .time_ms = mirrored.time_ms(),
+              .of_walrus = Uuid::parse(mirror->config.source_cluster()).has_value()});
+}
+
 /// Stores the topic with `count` partitions, and creates those that it lacks.
 Status put_topic(Draft& draft, Version index, TopicInfo changed, std::uint32_t count,
                  const MirroredPartitions& mirrored = {}) {
@@ -88,12 +103,14 @@ Status put_topic(Draft& draft, Version index, TopicInfo changed, std::uint32_t c
     WALRUS_ASSIGN(SegmentInfo first, first_segment(draft, index, topic->replicas_wanted, led));
     const auto position = static_cast<int>(number - before);
     if (!topic->mirror.empty()) first.base = first.end = Offset(mirrored.starts(position));
-    draft.put_partition(std::make_shared<const PartitionInfo>(PartitionInfo{.id = make_partition_id(index, number),
-                                                                            .name = partition_name(topic->name, number),
-                                                                            .topic = topic,
-                                                                            .index = number,
-                                                                            .segments = SegmentList({std::move(first)}),
-                                                                            .epoch_shift = first_epoch}));
+    draft.put_partition(
+        std::make_shared<const PartitionInfo>(PartitionInfo{.id = make_partition_id(index, number),
+                                                            .name = partition_name(topic->name, number),
+                                                            .topic = topic,
+                                                            .index = number,
+                                                            .segments = SegmentList({std::move(first)}),
+                                                            .backlog = backlog_of(draft, index, mirrored, position),
+                                                            .epoch_shift = first_epoch}));
     if (!topic->mirror.empty()) add_mirrored(draft, *draft.find_partition(*topic, number), mirrored, position);
   }
   replace_topic(draft, topic, before);
@@ -125,7 +142,9 @@ Result<TopicPtr> topic_of(const Draft& draft, const Snapshot::Topic& from) {
                   .replicas_wanted = std::max(1U, from.replicas_wanted()),
                   .options_version = from.options_version(),
                   .rotates_leader = !from.keeps_leader(),
-                  .mirror = from.mirror()};
+                  .mirror = from.mirror(),
+                  .deleted_at = from.deleted_at()};
+  if (from.has_at_creation()) WALRUS_TRY(apply_settings(from.at_creation(), topic.at_creation.emplace()));
   WALRUS_TRY(apply_settings(from.settings(), topic.options));
   // The state machine itself adds configs (cluster_defaults.h), so a topic can have more than a command may carry.
   WALRUS_ASSIGN(topic.configs, read_configs(from.configs(), SIZE_MAX));
@@ -153,6 +172,10 @@ Status restore_partition(Draft& draft, const Snapshot::Topic& from) {
                           .first_kept = Offset(from.first_kept()),
                           .last_eviction = from.last_eviction()};
   restore_truncations(partition, from);
+  if (const Snapshot::Backlog& read = from.backlog(); from.has_backlog()) {
+    partition.backlog =
+        std::make_shared<const Backlog>(Backlog{Offset(read.end()), read.version(), read.time_ms(), read.of_walrus()});
+  }
   WALRUS_ASSIGN(partition.topic, topic_of(draft, from));
   if (from.head() != 0) partition.index = split_partition_name(from.name())->index;
   WALRUS_ASSIGN(partition.segments, restore_segments(draft, from));
@@ -194,6 +217,19 @@ Status set_partitions(Draft& draft, Version index, const SetPartitions& command)
   return put_topic(draft, index, std::move(topic), command.count(), command.mirrored());
 }
 
+Result<TopicInfo> after_topic_options(TopicInfo topic, const SetTopicOptions& command) {
+  WALRUS_TRY(apply_settings(command.settings(), topic.options));
+  if (command.has_segment_entries()) topic.segment_entries = command.segment_entries();
+  if (command.has_replicas()) topic.replicas_wanted = command.replicas();
+  if (command.has_configs()) {
+    WALRUS_ASSIGN(topic.configs, read_configs(command.configs()));
+  }
+  // Such a command was planned before the topic was migrated.
+  if (topic.at_creation && (command.has_settings() || command.has_segment_entries())) resolve_keeping_options(topic);
+  inherit_defaults(topic, topic.inherited);
+  return topic;
+}
+
 Status set_topic_options(Draft& draft, Version index, const SetTopicOptions& command) {
   WALRUS_ASSIGN(const TopicPtr before, whole_topic(draft.find_partition(PartitionId(command.topic_id()))));
   if (before == nullptr) return fail(ErrorCode::kTopicNotFound);
@@ -204,13 +240,7 @@ Status set_topic_options(Draft& draft, Version index, const SetTopicOptions& com
   if (command.has_replicas() && command.replicas() == 0) {
     return fail(ErrorCode::kInvalidArgument, "a topic needs at least 1 replica");
   }
-  TopicInfo topic = *before;
-  WALRUS_TRY(apply_settings(command.settings(), topic.options));
-  if (command.has_segment_entries()) topic.segment_entries = command.segment_entries();
-  if (command.has_replicas()) topic.replicas_wanted = command.replicas();
-  if (command.has_configs()) {
-    WALRUS_ASSIGN(topic.configs, read_configs(command.configs()));
-  }
+  WALRUS_ASSIGN(TopicInfo topic, after_topic_options(*before, command));
   topic.options_version = index;
   return put_topic(draft, index, std::move(topic), before->partitions);
 }
@@ -224,9 +254,16 @@ void replace_topic(Draft& draft, const TopicPtr& topic, std::uint32_t count) {
   }
 }
 
-Status delete_topic(Draft& draft, const DeleteTopic& command) {
+Status delete_topic(Draft& draft, Version index, const DeleteTopic& command) {
   WALRUS_ASSIGN(const TopicPtr topic, whole_topic(draft.find_partition(PartitionId(command.topic_id()))));
   if (topic == nullptr) return {};
+  if (command.after_checkpoint()) {
+    const auto closed = std::make_shared<TopicInfo>(*topic);
+    if (closed->deleted_at == 0) closed->deleted_at = index;
+    replace_topic(draft, closed, closed->partitions);
+    draft.backup_for_writing().state.set_last_requested(index);
+    return {};
+  }
   remember_epochs(draft, *topic);
   forget_consumer_positions(draft, *topic);
   for (std::uint32_t number = 0; number < topic->partitions; ++number) {
@@ -268,6 +305,12 @@ void write_partition_head(const PartitionInfo& from, Snapshot::Topic& to) {
   to.set_last_eviction(from.last_eviction);
   write_truncations(from, to);
   write_cleaning(from, to);
+  if (from.backlog) {
+    to.mutable_backlog()->set_end(from.backlog->end.value());
+    to.mutable_backlog()->set_version(from.backlog->version);
+    to.mutable_backlog()->set_time_ms(from.backlog->time_ms);
+    to.mutable_backlog()->set_of_walrus(from.backlog->of_walrus);
+  }
   // Each partition repeats the options of its topic, because released versions read them there.
   to.set_segment_entries(topic.segment_entries);
   to.set_replicas_wanted(topic.replicas_wanted);
@@ -276,6 +319,8 @@ void write_partition_head(const PartitionInfo& from, Snapshot::Topic& to) {
   to.set_keeps_leader(!topic.rotates_leader);
   if (from.index != 0) return to.set_head(topic.id.value());
   to.set_mirror(topic.mirror);
+  to.set_deleted_at(topic.deleted_at);
+  if (topic.at_creation) *to.mutable_at_creation() = to_settings(*topic.at_creation);
   if (topic.partitions > 1) to.set_partitions(topic.partitions);
   if (!topic.configs.empty()) write_configs(topic.configs, *to.mutable_configs());
 }

@@ -18,7 +18,9 @@ Status set_partitions(Draft& draft, Version index, const SetPartitions& command)
 Status set_topic_options(Draft& draft, Version index, const SetTopicOptions& command);
 /// Makes the topic's first `count` partitions point to `topic`, its new version.
 void replace_topic(Draft& draft, const TopicPtr& topic, std::uint32_t count);
-Status delete_topic(Draft& draft, const DeleteTopic& command);
+/// The topic as set_topic_options() would leave it, but for its version.
+Result<TopicInfo> after_topic_options(TopicInfo topic, const SetTopicOptions& command);
+Status delete_topic(Draft& draft, Version index, const DeleteTopic& command);
 Status confirm_deletions(Draft& draft, const ConfirmDeletions& command);
 /// The node's disk is gone permanently: the cluster no longer waits until it has deleted files.
 void forget_deletions_of(Draft& draft, NodeId node);

@@ -17,8 +17,8 @@
 
 namespace walrus::metadata {
 
-/// Options of a topic that can be changed, besides the size and replicas of its next segments. Retention deletes whole
-/// sealed segments, oldest first; 0: no limit.
+/// The values of a topic's most used settings (resolved_settings.h). Retention deletes whole sealed segments, oldest
+/// first; 0: no limit.
 struct TopicOptions {
   std::optional<SyncPolicy> fsync;  ///< none: the policy of the node
   std::uint64_t retention_ms = 0;
@@ -78,12 +78,16 @@ struct TopicInfo {
   std::uint64_t segment_entries = 0;  ///< 0: the node's default
   std::uint32_t replicas_wanted = 1;  ///< for each new segment, capped by the nodes that are up
   TopicOptions options = {};
-  TopicConfigs configs = {};       ///< only for describing and changing them
+  TopicConfigs configs = {};  ///< the settings that were chosen
+  /// The defaults of the node that has created it. Without them the topic is from before Feature::kChosenSettings, and
+  /// `options` and `segment_entries` are stored in their own right.
+  std::optional<TopicOptions> at_creation = {};
   TopicConfigsPtr inherited = {};  ///< the cluster-wide defaults; null if there are none, or the topic is mirrored
   EffectiveConfigs effective = {};
   Version options_version = 0;  ///< Raft index of the command that set the options or configs last
   bool rotates_leader = true;   ///< each new segment is led by the next node; else a partition keeps its leader
   std::string mirror = {};      ///< the mirror that alone writes to it; empty: none
+  Version deleted_at = 0;       ///< Raft index of a deletion that waits for a checkpoint; 0: none
 };
 
 using TopicPtr = std::shared_ptr<const TopicInfo>;

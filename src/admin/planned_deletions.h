@@ -1,0 +1,49 @@
+// Which records a change would delete, in terms of limits and offsets. broker/deletion_preview.h counts them. Pure; any
+// thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "metadata.pb.h"
+#include "metadata/state/view.h"
+
+namespace walrus::admin {
+
+struct PlannedDeletion {
+  metadata::TopicPtr topic;
+  /// The limits of retention that begin to apply; 0 for the others.
+  metadata::TopicOptions limits = {};
+  std::optional<std::uint32_t> partition = {};  ///< none: all
+  Offset before = {};                           ///< earlier records are deleted; may be past the end
+  bool begins_compaction = false;
+};
+
+struct DeletionPreview {
+  struct Topic {
+    std::string name;
+    std::uint64_t records = 0;
+    std::uint64_t of_records = 0;            ///< all in the partitions that were counted
+    std::uint32_t uncounted_partitions = 0;  ///< their leaders did not tell enough
+    bool begins_compaction = false;
+    std::map<std::string, std::uint64_t> unread = {};  ///< by group, as far as the client may see it
+  };
+  static constexpr std::size_t kMaxListedTopics = 1'000;
+  static constexpr std::size_t kMaxListedGroups = 100;
+
+  std::vector<Topic> topics = {};  ///< those that lose records and that the client may describe; the largest loss first
+  std::uint64_t unlisted_topics = 0;
+  bool has_bucket = false;
+};
+
+/// For the commands of Call::planned.
+Result<std::vector<PlannedDeletion>> deletions_by(const metadata::View& view,
+                                                  std::span<const metadata::Command> commands);
+
+}  // namespace walrus::admin
