@@ -20,7 +20,7 @@ struct Choice {
   std::int64_t at_ms = INT64_MAX;
   Timeline timeline = 0;  ///< 0: the one that continues all others
 };
-/// The checkpoints that have finished exactly at `at_ms`, at most one of each timeline.
+/// The checkpoints that are named `at_ms`, at most one of each timeline.
 std::vector<CheckpointName> checkpoints_named(const Catalog& catalog, const Choice& choice);
 /// The checkpoint that is named, or else the newest one written before `at_ms`. kInvalidArgument, with the candidates,
 /// if histories are unrelated or had diverged by then, if the newest timeline has only partial checkpoints or began

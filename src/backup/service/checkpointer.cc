@@ -84,9 +84,10 @@ io::Flow<Status> complete_checkpoint(const Context& context, metadata::Version v
   WALRUS_CO_TRY(co_await claim_timeline(context, state.timeline(), context.metadata.view()->version()));
   // Otherwise a node that loses its last second of writes would not notice, and go on with less than the bucket has.
   if (context.flush_witnesses) co_await context.flush_witnesses();
+  checkpoint->set_finished_ms(context.loop.wall_ms());
   const CheckpointName name{.timeline = state.timeline(),
                             .version = version,
-                            .time_ms = context.loop.wall_ms(),
+                            .time_ms = began_ms,
                             .passed_ms = state.passed_ms(),
                             .complete = progress.behind == 0};
   std::string bytes =
