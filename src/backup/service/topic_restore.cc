@@ -3,13 +3,18 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <set>
+#include <cstdint>
+#include <ranges>
+#include <span>
+#include <utility>
+#include <vector>
 
 #include "backup/format/catalog.h"
 #include "backup/format/choice.h"
 #include "backup/format/recovery_point.h"
 #include "backup/format/restored_state.h"
 #include "backup/format/upload_index.h"
+#include "backup/service/topic_content.h"
 #include "base/limits.h"
 #include "metadata/state/mirrors/mirrors.h"
 
@@ -17,81 +22,6 @@ namespace walrus::backup {
 namespace {
 
 using metadata::Snapshot;
-
-void keep_if(auto& list, auto keeps) {
-  list.erase(std::remove_if(list.begin(), list.end(), std::not_fn(keeps)), list.end());
-}
-
-void keep_partitions(Snapshot::Transaction& transaction, const std::set<std::uint64_t>& ids) {
-  for (int i = transaction.partitions_size(); i-- > 0;) {
-    if (ids.contains(transaction.partitions(i))) continue;
-    transaction.mutable_partitions()->ExtractSubrange(i, 1, nullptr);
-    transaction.mutable_from_segments()->ExtractSubrange(i, 1, nullptr);
-  }
-}
-
-/// The topic's partitions in their order, and what refers to them.
-Snapshot only_topic(Snapshot all, const std::string& name) {
-  Snapshot content;
-  std::set<std::uint64_t> ids;
-  for (const Snapshot::Topic& partition : all.topics()) {
-    if (partition.head() == 0 ? partition.name() != name : !ids.contains(partition.head())) continue;
-    ids.insert(partition.id());
-    *content.add_topics() = partition;
-  }
-  for (const Snapshot::PartitionAborts& aborts : all.aborts()) {
-    if (ids.contains(aborts.partition())) *content.add_aborts() = aborts;
-  }
-  for (Snapshot::ConsumerGroup& group : *all.mutable_consumer_groups()) {
-    keep_if(*group.mutable_positions(), [&](const auto& position) { return ids.contains(position.log()); });
-    if (!group.positions().empty()) *content.add_consumer_groups() = group;
-  }
-  for (Snapshot::TransactionalId& id : *all.mutable_transactional_ids()) {
-    for (Snapshot::Transaction& transaction : *id.mutable_unfinished()) keep_partitions(transaction, ids);
-    keep_if(*id.mutable_unfinished(), [](const auto& transaction) { return !transaction.partitions().empty(); });
-    if (!id.unfinished().empty()) *content.add_transactional_ids() = id;
-  }
-  return content;
-}
-
-std::unexpected<Error> needs_new_name(const std::string& why) {
-  return fail(ErrorCode::kRefused, why + ": restore it under another name");
-}
-
-/// Whether a transaction that began before `segment` was unfinished. The checkpoint does not know how it has ended.
-bool has_unfinished_before(const Snapshot& content, std::uint64_t partition, SegmentId segment) {
-  for (const Snapshot::TransactionalId& id : content.transactional_ids()) {
-    for (const Snapshot::Transaction& each : id.unfinished()) {
-      for (int i = 0; i < each.partitions_size(); ++i) {
-        if (each.partitions(i) == partition && SegmentId(each.from_segments(i)) < segment) return true;
-      }
-    }
-  }
-  return false;
-}
-
-/// Keeps only the segments that come before those of the view.
-Status keep_trimmed(Snapshot& content, const metadata::View& view) {
-  bool any = false;
-  for (Snapshot::Topic& then : *content.mutable_topics()) {
-    const metadata::PartitionPtr now = view.find_partition(PartitionId(then.id()));
-    if (!now) return needs_new_name("another topic has its name now");
-    if (now->cleaning != metadata::never_cleaned()) {
-      return needs_new_name("it is compacted, and deleted keys could come back");
-    }
-    const metadata::SegmentInfo& front = now->segments.front();
-    any = any || Offset(then.first_kept()) < now->start();
-    if (Offset(then.restored_end()) < front.base) {
-      return needs_new_name(fmt::format("the checkpoint has {} up to offset {}, and it begins at {} now", then.name(),
-                                        then.restored_end(), front.base));
-    }
-    if (has_unfinished_before(content, then.id(), front.id)) {
-      return needs_new_name("a transaction was unfinished at the checkpoint");
-    }
-    keep_if(*then.mutable_segments(), [&](const auto& segment) { return SegmentId(segment.id()) < front.id; });
-  }
-  return any ? Status() : needs_new_name("nothing was trimmed since the checkpoint");
-}
 
 io::Flow<Status> propose_in_pieces(const Context& context, std::string bytes) {
   constexpr std::size_t kPieceBytes = limits::kMaxCommandBytes / 2;
@@ -107,7 +37,61 @@ io::Flow<Status> propose_in_pieces(const Context& context, std::string bytes) {
   co_return Status();
 }
 
-Status check_not_trimmed_by_mirror(const metadata::View& view, const metadata::TopicInfo& topic) {
+struct Found {
+  Snapshot content;
+  metadata::Version checkpoint = 0;
+  bool has_unfinished_abort = false;
+};
+
+io::Flow<Result<Found>> read_topic(const Context& context, CheckpointName name, std::string topic) {
+  WALRUS_CO_ASSIGN(const auto checkpoint, co_await read_checkpoint(context.bucket, name));
+  WALRUS_CO_ASSIGN(Snapshot all, restored_state(checkpoint, context.loop.wall_ms()));
+  Found found{.content = only_topic(std::move(all), topic), .checkpoint = name.version};
+  found.has_unfinished_abort = has_unfinished_abort(checkpoint.state(), found.content);
+  co_return found;
+}
+
+io::Flow<Result<Found>> find_at(const Context& context, const Catalog& catalog, const TopicRestore& request) {
+  WALRUS_CO_ASSIGN(const Choice choice,
+                   co_await resolve_recovery_point(context.bucket, catalog, {.at_ms = request.at_ms}));
+  WALRUS_CO_ASSIGN(const CheckpointName name, choose_checkpoint(catalog, choice));
+  co_return co_await read_topic(context, name, request.topic);
+}
+
+/// `existing` is the topic that has the name now, or null.
+io::Flow<Result<Found>> find_deleted(const Context& context, std::span<const CheckpointName> names, std::string topic,
+                                     metadata::TopicPtr existing) {
+  for (const CheckpointName& name : std::views::reverse(names)) {
+    if (existing && name.version > existing->id.value()) continue;
+    WALRUS_CO_ASSIGN(Found found, co_await read_topic(context, name, topic));
+    if (!found.content.topics().empty()) co_return found;
+  }
+  co_return fail(
+      ErrorCode::kNotFound,
+      fmt::format("no checkpoint has a deleted topic {}{}", topic,
+                  existing ? ". To bring back its trimmed records, give --at a time before they were deleted" : ""));
+}
+
+/// Adds what was written after a checkpoint, and has been trimmed since, from the `later` checkpoints.
+io::Flow<Result<Found>> close_gap(const Context& context, std::span<const CheckpointName> later, metadata::ViewPtr view,
+                                  metadata::TopicPtr topic, Found found) {
+  const auto is_of_topic = [&](const Found& one) {
+    return !one.content.topics().empty() && PartitionId(one.content.topics(0).id()) == topic->id;
+  };
+  if (topic->options.compacted || (!found.content.topics().empty() && !is_of_topic(found))) co_return found;
+  for (const CheckpointName& name : later) {
+    if (found.has_unfinished_abort || !needs_later_checkpoint(found.content, *view, *topic)) break;
+    if (!name.complete || name.version < topic->id.value()) continue;
+    WALRUS_CO_ASSIGN(const Found next, co_await read_topic(context, name, topic->name));
+    if (!is_of_topic(next)) break;
+    continue_with(found.content, next.content);
+    found.has_unfinished_abort = next.has_unfinished_abort;
+  }
+  co_return found;
+}
+
+Status check_restorable(const metadata::View& view, const metadata::TopicInfo& topic) {
+  if (topic.deleted_at != 0) return fail(ErrorCode::kRefused, "it is being deleted: restore it when it is gone");
   const metadata::MirrorPtr mirror = metadata::find_mirror(view, topic.mirror);
   if (!mirror || mirror->config.keeps_deleted()) return {};
   return fail(ErrorCode::kRefused, fmt::format("mirror {} would delete the records again, as its source has: restore "
@@ -126,24 +110,30 @@ io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore
   }
   Catalog catalog;
   WALRUS_CO_ASSIGN(catalog[state.timeline()].checkpoints, co_await list_checkpoints(context.bucket, state.timeline()));
-  WALRUS_CO_ASSIGN(const Choice choice,
-                   co_await resolve_recovery_point(context.bucket, catalog, {.at_ms = request.at_ms}));
-  WALRUS_CO_ASSIGN(const auto name, choose_checkpoint(catalog, choice));
-  WALRUS_CO_ASSIGN(const auto checkpoint, co_await read_checkpoint(context.bucket, name));
-  WALRUS_CO_ASSIGN(Snapshot all, restored_state(checkpoint, context.loop.wall_ms()));
-  const std::string time = time_text(checkpoint.began_ms());
+  const std::vector<CheckpointName>& names = catalog[state.timeline()].checkpoints;
+  WALRUS_CO_ASSIGN(Found found, co_await (request.at_ms == 0 ? find_deleted(context, names, request.topic,
+                                                                            view->find_topic(request.topic))
+                                                             : find_at(context, catalog, request)));
+  const auto chosen = std::ranges::find(names, found.checkpoint, &CheckpointName::version);
+  const CheckpointName name = *chosen;
+  const std::string time = time_text(name.time_ms);
 
   metadata::RestoredTopic topic;
   topic.set_timeline(name.timeline);
   topic.set_checkpoint(name.version);
   topic.set_name(request.new_name.empty() ? request.topic : request.new_name);
-  topic.set_in_place(request.new_name.empty() && view->find_topic(request.topic));
-  *topic.mutable_content() = only_topic(std::move(all), request.topic);
+  const metadata::TopicPtr existing = request.new_name.empty() ? view->find_topic(request.topic) : nullptr;
+  topic.set_in_place(existing != nullptr);
+  if (existing) {
+    WALRUS_CO_TRY(check_restorable(*view, *existing));
+    WALRUS_CO_ASSIGN(found,
+                     co_await close_gap(context, std::span(chosen + 1, names.end()), view, existing, std::move(found)));
+  }
+  *topic.mutable_content() = std::move(found.content);
   if (topic.content().topics().empty()) {
     co_return fail(ErrorCode::kNotFound, fmt::format("the checkpoint of {} has no topic {}", time, request.topic));
   }
-  if (topic.in_place()) WALRUS_CO_TRY(check_not_trimmed_by_mirror(*view, *view->find_topic(request.topic)));
-  if (topic.in_place()) WALRUS_CO_TRY(keep_trimmed(*topic.mutable_content(), *view));
+  if (existing) WALRUS_CO_TRY(keep_trimmed(*topic.mutable_content(), *view));
   if (const auto uploads = uploads_in(topic.content()); !uploads.empty()) {
     // The sweep of a full bucket may have deleted the topic's objects.
     const auto index = co_await download_index(context.bucket, *uploads.front());

@@ -1,6 +1,6 @@
 // Restores one topic from a checkpoint of the running cluster. If the topic still exists and no new name is given, the
-// segments that were trimmed come back in front of its own. Otherwise it is created as it was, with its groups. No
-// record is copied.
+// segments that were trimmed come back in front of its own, with those that only later checkpoints have. Otherwise it
+// is created as it was, with its groups. No record is copied.
 //
 // Failure: nothing has changed, unless it is kOutcomeUnknown. Loop thread only.
 #pragma once
@@ -13,8 +13,8 @@ namespace walrus::backup {
 
 struct TopicRestore {
   std::string topic;
-  std::string new_name;  ///< empty: the topic keeps its name
-  std::int64_t at_ms = 0;
+  std::string new_name;    ///< empty: the topic keeps its name
+  std::int64_t at_ms = 0;  ///< 0: the last deleted topic of that name, from its newest checkpoint
 };
 
 /// Gives the time of the checkpoint, as text.

@@ -1,0 +1,172 @@
+#include "backup/service/topic_content.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <utility>
+
+#include "metadata/state/transactions/transactions.h"
+
+namespace walrus::backup {
+namespace {
+
+using metadata::Snapshot;
+
+void keep_if(auto& list, auto keeps) {
+  list.erase(std::remove_if(list.begin(), list.end(), std::not_fn(keeps)), list.end());
+}
+
+void keep_partitions(Snapshot::Transaction& transaction, const std::set<std::uint64_t>& ids) {
+  for (int i = transaction.partitions_size(); i-- > 0;) {
+    if (ids.contains(transaction.partitions(i))) continue;
+    transaction.mutable_partitions()->ExtractSubrange(i, 1, nullptr);
+    transaction.mutable_from_segments()->ExtractSubrange(i, 1, nullptr);
+  }
+}
+
+std::unexpected<Error> needs_new_name(const std::string& why) {
+  return fail(ErrorCode::kRefused, why + ": restore it under another name");
+}
+
+/// Whether a transaction that began before `segment` was unfinished. The checkpoint does not know how it has ended.
+bool has_unfinished_before(const Snapshot& content, std::uint64_t partition, SegmentId segment) {
+  for (const Snapshot::TransactionalId& id : content.transactional_ids()) {
+    for (const Snapshot::Transaction& each : id.unfinished()) {
+      for (int i = 0; i < each.partitions_size(); ++i) {
+        if (each.partitions(i) == partition && SegmentId(each.from_segments(i)) < segment) return true;
+      }
+    }
+  }
+  return false;
+}
+
+/// Leaves the sealed segments before `id`. A checkpoint lacks the empty ones at its ends, so they are made anew.
+void end_before(Snapshot::Topic& partition, std::uint64_t id) {
+  partition.mutable_segments()->RemoveLast();
+  keep_if(*partition.mutable_segments(), [&](const auto& segment) { return segment.id() < id; });
+  while (!partition.segments().empty() && partition.segments().rbegin()->id() + 1 < id) {
+    const Snapshot::Segment last = *partition.segments().rbegin();
+    Snapshot::Segment& empty = *partition.add_segments();
+    empty.set_id(last.id() + 1);
+    empty.set_base(last.end());
+    empty.set_end(last.end());
+    empty.set_epoch(last.epoch() + 1);  // each seal had an index of its own
+    empty.set_state(last.state());
+    empty.set_leader(last.leader());
+    empty.set_evicted(true);
+  }
+}
+
+Snapshot::Topic* find_partition(Snapshot& content, std::uint64_t id) {
+  auto& all = *content.mutable_topics();
+  const auto found = std::find_if(all.begin(), all.end(), [&](const Snapshot::Topic& one) { return one.id() == id; });
+  return found == all.end() ? nullptr : &*found;
+}
+
+void add_later_aborts(Snapshot& content, const Snapshot::PartitionAborts& later) {
+  auto& all = *content.mutable_aborts();
+  const auto found =
+      std::find_if(all.begin(), all.end(), [&](const auto& one) { return one.partition() == later.partition(); });
+  if (found == all.end()) return content.add_aborts()->CopyFrom(later);
+  std::set<std::uint64_t> markers;
+  for (const auto& entry : found->entries()) markers.insert(entry.marker());
+  for (const auto& entry : later.entries()) {
+    if (!markers.contains(entry.marker())) *found->add_entries() = entry;
+  }
+}
+
+}  // namespace
+
+Snapshot only_topic(Snapshot all, const std::string& name) {
+  Snapshot content;
+  std::set<std::uint64_t> ids;
+  for (const Snapshot::Topic& partition : all.topics()) {
+    if (partition.head() == 0 ? partition.name() != name : !ids.contains(partition.head())) continue;
+    ids.insert(partition.id());
+    *content.add_topics() = partition;
+  }
+  for (const Snapshot::PartitionAborts& aborts : all.aborts()) {
+    if (ids.contains(aborts.partition())) *content.add_aborts() = aborts;
+  }
+  for (Snapshot::ConsumerGroup& group : *all.mutable_consumer_groups()) {
+    keep_if(*group.mutable_positions(), [&](const auto& position) { return ids.contains(position.log()); });
+    if (!group.positions().empty()) *content.add_consumer_groups() = group;
+  }
+  for (Snapshot::TransactionalId& id : *all.mutable_transactional_ids()) {
+    for (Snapshot::Transaction& transaction : *id.mutable_unfinished()) keep_partitions(transaction, ids);
+    keep_if(*id.mutable_unfinished(), [](const auto& transaction) { return !transaction.partitions().empty(); });
+    if (!id.unfinished().empty()) *content.add_transactional_ids() = id;
+  }
+  return content;
+}
+
+bool needs_later_checkpoint(const Snapshot& content, const metadata::View& view, const metadata::TopicInfo& topic) {
+  for (std::uint32_t index = 0; index < topic.partitions; ++index) {
+    const metadata::SegmentInfo& front = view.find_partition(topic, index)->segments.front();
+    if (std::cmp_greater_equal(index, content.topics_size())) {
+      if (front.base > Offset()) return true;
+      continue;
+    }
+    const Snapshot::Topic& then = content.topics(static_cast<int>(index));
+    if (Offset(then.restored_end()) < front.base || has_unfinished_before(content, then.id(), front.id)) return true;
+  }
+  return false;
+}
+
+bool has_unfinished_abort(const Snapshot& state, const Snapshot& content) {
+  std::set<std::uint64_t> ids;
+  for (const Snapshot::Topic& partition : content.topics()) ids.insert(partition.id());
+  for (const Snapshot::TransactionalId& id : state.transactional_ids()) {
+    for (const Snapshot::Transaction& each : id.unfinished()) {
+      if (each.outcome() != std::to_underlying(metadata::Outcome::kAbort)) continue;
+      if (std::ranges::any_of(each.partitions(), [&](std::uint64_t partition) { return ids.contains(partition); })) {
+        return true;
+      }
+    }
+  }
+  return false;
+}
+
+void continue_with(Snapshot& content, const Snapshot& later) {
+  for (const Snapshot::Topic& next : later.topics()) {
+    Snapshot::Topic* const then = find_partition(content, next.id());
+    if (then == nullptr) {
+      *content.add_topics() = next;
+    } else if (next.segments(0).base() <= then->restored_end() && next.restored_end() >= then->restored_end()) {
+      end_before(*then, next.segments(0).id());
+      then->mutable_segments()->MergeFrom(next.segments());
+      then->set_restored_end(next.restored_end());
+    }
+  }
+  for (const Snapshot::PartitionAborts& aborts : later.aborts()) add_later_aborts(content, aborts);
+  *content.mutable_transactional_ids() = later.transactional_ids();
+}
+
+Status keep_trimmed(Snapshot& content, const metadata::View& view) {
+  bool any = false;
+  for (Snapshot::Topic& then : *content.mutable_topics()) {
+    const metadata::PartitionPtr now = view.find_partition(PartitionId(then.id()));
+    if (!now) return needs_new_name("another topic has its name now");
+    if (now->cleaning != metadata::never_cleaned()) {
+      return needs_new_name("it is compacted, and deleted keys could come back");
+    }
+    const metadata::SegmentInfo& front = now->segments.front();
+    any = any || Offset(then.first_kept()) < now->start();
+    if (Offset(then.restored_end()) < front.base) {
+      return needs_new_name(fmt::format("the checkpoint has {} up to offset {}, and it begins at {} now", then.name(),
+                                        then.restored_end(), front.base));
+    }
+    if (has_unfinished_before(content, then.id(), front.id)) {
+      return needs_new_name(
+          "a transaction was unfinished at the checkpoint; try again after walrus-cli bucket checkpoint. If that does "
+          "not help");
+    }
+    end_before(then, front.id.value());
+  }
+  return any ? Status() : needs_new_name("nothing was trimmed since the checkpoint");
+}
+
+}  // namespace walrus::backup
