@@ -232,11 +232,12 @@ groups:
           summary: "The work queue {{ $labels.group }} of {{ $labels.topic }} cannot move its dead letters."
           description: "The log of the partition's leader has the cause, such as a missing ACL. The queue stops when too many wait."
       - alert: WalrusGroupBehind
-        # Age suits any rate of records. A group that catches up is left alone.
+        # Age suits any rate of records. A group that catches up is left alone, and so is a casual use of GET.
         expr: >-
           max by (job, topic, group, kind) (walrus_group_lag_seconds) > 300
           unless max by (job, topic, group, kind) (walrus_group_lag_seconds)
           < max by (job, topic, group, kind) (walrus_group_lag_seconds offset 5m) - 30
+          unless on (job, topic, group) max by (job, topic, group) (walrus_shared_cursor_relied_on) == 0
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -342,6 +342,10 @@ void add_group_series(Exposition& out, const Collector& collector, const metadat
   for (const GroupFigures* group : groups) {
     if (group->partitions_without_offset() > 0) out.sample(with_kind(group), group->partitions_without_offset());
   }
+  out.family("shared_cursor_relied_on", "gauge", "1 if GET's cursor has moved in five different minutes");
+  for (const GroupFigures* group : groups) {
+    if (group->name() == metadata::kSharedGroup) out.sample(names(group), group->is_relied_on() ? 1 : 0);
+  }
   out.family("queue_leased", "gauge", "records that workers have now");
   for (const GroupFigures* queue : queues) out.sample(names(queue), queue->leased());
   out.family("queue_failed", "gauge", "records that have failed and wait for another attempt");

@@ -139,7 +139,7 @@ class WithPrometheus(NodeCase):
         self.await_alert("BackupHasAnotherCluster")
 
         client = Client(nodes)
-        for request in "REGISTER logs", "PUT logs 0", "SEEK logs stalled 0", "SEEK logs done 1", "QUEUE logs mail tries=1":
+        for request in "REGISTER logs", "PUT logs 0", "SEEK logs stalled 0", "SEEK logs done 1", "QUEUE logs mail tries=1", "GET logs":
             client.ask(request)
         self.assertRegex(self.await_alert("GroupBehind", topic="logs", group="stalled"), r"^The group stalled is \S+.* behind in logs\.$")
         self.assertEqual(self.firing("GroupBehind", group="done"), [])
