@@ -52,18 +52,6 @@ struct Arguments {
   bool nulls = false;
 };
 
-/// A command that needs one of its subcommands.
-CLI::App* add_family(CLI::App& app, CommandLine& line, Command command, const char* name, const char* description) {
-  return add_command(app, line.command, command, name, description)->require_subcommand(1)->ignore_case();
-}
-
-/// A required argument that must not be empty.
-void add_word(CLI::App* command, const char* name, std::string& word, const std::string& description) {
-  command->add_option(name, word, description)->required()->check(reject_empty);
-}
-
-void add_json_flag(CLI::App* command, bool& json) { command->add_flag("--json", json, "as one line of JSON"); }
-
 void add_topic(CLI::App& command, CommandLine& line) { add_word(&command, "topic", line.topic, "the topic"); }
 
 void add_summary_flags(CLI::App& command, Arguments& arguments) {
@@ -74,9 +62,6 @@ void add_summary_flags(CLI::App& command, Arguments& arguments) {
 constexpr const char* kBinaryHelp =
     "stdin is stored byte for byte; by default a byte-order mark is removed, and UTF-16 is converted to UTF-8";
 constexpr const char* kNullsHelp = "write NULL for a null value, not an empty line";
-constexpr const char* kPositionHelp =
-    "offset, earliest, latest, or a time: @2026-12-20, @2026-12-20T10:00:00Z (UTC unless it says otherwise), @seconds "
-    "or @milliseconds since 1970";
 
 void add_payload(CLI::App& command, Arguments& arguments) {
   command
@@ -169,63 +154,6 @@ void add_tail(CLI::App& app, CommandLine& line, Arguments& arguments) {
   tail->add_flag("--follow,-f", line.reading.follow, "wait for new records instead of ending");
   tail->add_flag("--null,-Z", arguments.nulls, kNullsHelp);
   tail->add_flag("--json", line.reading.json, "each record as a line of JSON: offset, timestamp, key, headers, value");
-}
-
-void add_groups(CLI::App& app, CommandLine& line, Arguments& arguments) {
-  auto* group =
-      add_family(app, line, Command::kGroup, "group", "the groups of a topic's readers: list, describe, seek, delete");
-  using Action = GroupCommandOptions::Action;
-  const auto add = [&](Action action, const char* name, const char* description) {
-    auto* sub = add_command(*group, line.groups.action, action, name, description);
-    sub->add_option("topic", line.groups.topic, "the topic's name")
-        ->required(action != Action::kList)
-        ->check(reject_empty);
-    if (action != Action::kList) add_word(sub, "group", line.groups.group, "the group's name");
-    return sub;
-  };
-  add_json_flag(
-      add(Action::kList, "list", "print each group's position and lag; without a topic, the groups of all topics"),
-      line.groups.json);
-  add_json_flag(add(Action::kDescribe, "describe", "print one group's position and lag"), line.groups.json);
-  add_word(add(Action::kSeek, "seek", "move a group forward or back"), "place", arguments.position, kPositionHelp);
-  add(Action::kDelete, "delete", "delete a group with its position")
-      ->add_flag("--if-exists", line.groups.if_exists, "exit with 0 even if there is no such group");
-}
-
-void add_topics(CLI::App& app, CommandLine& line, Arguments& arguments) {
-  auto* topic = add_family(app, line, Command::kTopic, "topic",
-                           "the topics of the cluster: list, describe, create, alter, trim, delete, restore, recover");
-  using Action = TopicCommandOptions::Action;
-  const auto add = [&](Action action, const char* name, const char* description) {
-    auto* sub = add_command(*topic, line.topics.action, action, name, description);
-    if (action != Action::kList) add_word(sub, "topic", line.topics.topic, "the topic's name");
-    return sub;
-  };
-  const char* const options =
-      "NAME=VALUE: replicas, segment_entries, fsync (always, interval:MS, never: the latter two may lose acknowledged "
-      "records in a power cut; default: as the node), retention_ms, retention_bytes, "
-      "retention_records, max_bytes_per_second (0: no limit), partitions (alter: never fewer); or Kafka's topic "
-      "configs, such as cleanup.policy=compact";
-  add_json_flag(add(Action::kList, "list", "print every topic"), line.topics.json);
-  add_json_flag(add(Action::kDescribe, "describe", "print a topic's options and segments"), line.topics.json);
-  add(Action::kCreate, "create", "create a topic; one that exists keeps its options")
-      ->add_option("options", line.topics.options, options);
-  add(Action::kAlter, "alter", "change a topic's options")
-      ->add_option("options", line.topics.options, options)
-      ->required();
-  auto* trim = add(Action::kTrim, "trim", "delete the oldest whole segments; prints the first offset that is kept");
-  add_word(trim, "before", arguments.position, std::string("the first record to keep: ") + kPositionHelp);
-  add(Action::kDelete, "delete", "delete a topic with all its records, permanently")
-      ->add_flag("--yes", line.topics.yes, "do not ask for confirmation");
-  auto* restore = add(Action::kRestore, "restore", "undo a deletion or a trim, from a checkpoint in the bucket");
-  restore->add_option("--at", line.topics.at, "a time before the mistake, such as 2026-12-20T10:00:00Z; or latest")
-      ->required();
-  restore->add_option("--as", line.topics.new_name, "create a copy with this name")->check(reject_empty);
-  add(Action::kRecover, "recover",
-      "reopen a topic whose disks are permanently lost: gives up the records that only they held, and reports them")
-      ->add_flag("--lose-data", line.topics.lose_data, "required, since records are given up")
-      ->disable_flag_override()
-      ->required();
 }
 
 void add_node(CLI::App& app, CommandLine& line) {
@@ -356,10 +284,10 @@ std::variant<CommandLine, int> parse_command_line(int argc, const char* const* a
   app.ignore_case();
   add_connection_flags(app, arguments.connection);
   app.set_version_flag("--version", "walrus-cli " + software_version());
-  add_topics(app, line, arguments);
+  add_topic_commands(app, line, arguments.position);
   add_stream_commands(app, line, arguments);
   add_tail(app, line, arguments);
-  add_groups(app, line, arguments);
+  add_group_commands(app, line, arguments.position);
   add_one_off_commands(app, line, arguments);
   add_node(app, line);
   add_transaction(app, line);

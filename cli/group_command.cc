@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/standard_streams.h"
+#include "base/text_encoding.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/table.h"
@@ -42,28 +43,59 @@ ExitStatus show(const std::string& json, const GroupCommandOptions& options) {
   return print_text(options.json ? json + "\n" : group_table(json));
 }
 
-/// Whether the group exists in any partition. SEEK and FORGET also accept a name that is misspelt.
-bool is_known(client::Connection& connection, const GroupCommandOptions& options, std::uint32_t partitions) {
+struct Kinds {
+  bool cursor = false;  ///< or a work queue
+  bool kafka = false;
+  bool is_unknown = false;
+  bool are_twins = false;  ///< one partition has both
+
+  bool any() const { return cursor || kafka || is_unknown; }
+};
+
+/// What has the group's name, in any partition. SEEK and FORGET also accept a name that is misspelt.
+Kinds find_kinds(client::Connection& connection, const GroupCommandOptions& options, std::uint32_t partitions) {
+  Kinds found;
   for (std::uint32_t partition = 0; partition < partitions; ++partition) {
     const auto reply = ask(connection, "CURSORS " + client::partition_name(options.topic, partition));
-    if (!reply) return true;  // the next request reports what is wrong
+    if (!reply) return {.is_unknown = true};  // the next request reports what is wrong
+    bool has_cursor = false;
+    bool has_kafka = false;
     for (const OrderedJson& group : OrderedJson::parse(*reply, nullptr, false)) {
-      if (group.is_object() && group.value("group", std::string()) == options.group) return true;
+      if (!group.is_object() || group.value("group", std::string()) != options.group) continue;
+      (group.contains("kind") ? has_kafka : has_cursor) = true;
     }
+    found.cursor = found.cursor || has_cursor;
+    found.kafka = found.kafka || has_kafka;
+    found.are_twins = found.are_twins || (has_cursor && has_kafka);
   }
-  return false;
+  return found;
+}
+
+std::string twins_note(std::string_view group) {
+  return fmt::format(
+      "{} is both a cursor and a group of Kafka clients. Choose one with --kind cursor or --kind kafka; "
+      "walrus-cli group delete removes the one that nobody uses",
+      group);
+}
+
+std::string kind_option(const GroupCommandOptions& options) {
+  return options.kind.empty() ? "" : " kind=" + options.kind;
 }
 
 /// Moves the group in every partition; a time means another offset in each.
 ExitStatus seek(client::Connection& connection, const GroupCommandOptions& options, std::uint32_t partitions) {
-  const bool creates = !is_known(connection, options, partitions);
+  const Kinds kinds = find_kinds(connection, options, partitions);
+  if (kinds.are_twins && options.kind.empty()) return report(ExitStatus::kRefused, twins_note(options.group));
   std::vector<TableRow> rows{{"PARTITION", "OFFSET"}};
   for (std::uint32_t partition = 0; partition < partitions; ++partition) {
     const std::string name = client::partition_name(options.topic, partition);
-    const auto reply =
-        ask(connection, fmt::format("SEEK {} {} {}", name, protocol::name_word(options.group), options.position));
+    const auto reply = ask(connection, fmt::format("SEEK {} {} {}{}", name, protocol::name_word(options.group),
+                                                   options.position, kind_option(options)));
     if (!reply) return report(reply.error(), RequestKind::kOther, name);
-    if (creates && partition == 0) {
+    if (options.position.find_first_not_of("0123456789") == std::string::npos && *reply != options.position) {
+      print_stderr("{} begins at offset {}, so the group was moved there\n", name, *reply);
+    }
+    if (!kinds.any() && partition == 0) {
       print_stderr("no group {} read {}, so it was created\n", options.group, options.topic);
     }
     if (partitions == 1) return print_text(*reply + "\n");
@@ -73,12 +105,15 @@ ExitStatus seek(client::Connection& connection, const GroupCommandOptions& optio
 }
 
 ExitStatus forget(client::Connection& connection, const GroupCommandOptions& options, std::uint32_t partitions) {
-  const bool existed = is_known(connection, options, partitions);
+  const Kinds kinds = find_kinds(connection, options, partitions);
+  if (kinds.are_twins && options.kind.empty()) return report(ExitStatus::kRefused, twins_note(options.group));
   for (std::uint32_t partition = 0; partition < partitions; ++partition) {
     const std::string name = client::partition_name(options.topic, partition);
-    const auto reply = ask(connection, fmt::format("FORGET {} {}", name, protocol::name_word(options.group)));
+    const auto reply =
+        ask(connection, fmt::format("FORGET {} {}{}", name, protocol::name_word(options.group), kind_option(options)));
     if (!reply) return report(reply.error(), RequestKind::kOther, name);
   }
+  const bool existed = options.kind.empty() ? kinds.any() : options.kind == "kafka" ? kinds.kafka : kinds.cursor;
   if (existed) return print_text("OK\n");
   return report(options.if_exists ? ExitStatus::kOk : ExitStatus::kRefused,
                 "nothing was deleted: " + no_such_group(options));
@@ -128,6 +163,10 @@ ExitStatus list_all(client::Connection& connection, bool as_json) {
     rows.push_back({name, topic, shown_kind(kind), sum.contains("members") ? sum["members"].dump() : "-",
                     sum["lag"].dump() + (lacks_offsets ? "*" : "")});
     all.push_back(sum);
+    if (kind != "text" && kind != "queue") continue;
+    if (sums.contains({name, topic, "kafka"}) || sums.contains({name, topic, "consumer"})) {
+      print_stderr("In {}, {}.\n", printable(topic), printable(twins_note(name)));
+    }
   }
   const ExitStatus printed = print_text(as_json ? all.dump() + "\n" : table_text(rows) + note);
   return status == ExitStatus::kOk ? printed : status;

@@ -15,6 +15,7 @@ struct GroupCommandOptions {
   std::string topic{};     ///< list: empty for all topics
   std::string group{};     ///< for all but list
   std::string position{};  ///< seek
+  std::string kind{};      ///< seek, delete: "cursor", "kafka", or empty
   bool json = false;       ///< list, describe
   bool if_exists = false;  ///< delete: it is no failure if there is no such group
 };

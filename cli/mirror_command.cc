@@ -129,10 +129,10 @@ ExitStatus verify(client::Connection& connection, MirrorOptions options) {
 ExitStatus promote(client::Connection& connection, const MirrorOptions& options) {
   if (options.topics.empty() && options.name.empty()) return report(ExitStatus::kUsage, "name topics, or --all MIRROR");
   const std::chrono::milliseconds wait = std::chrono::seconds(options.wait_seconds);
-  const auto reply =
-      ask(connection,
-          fmt::format("MIRROR PROMOTE {} force={:d} wait={}", selection_option(options), options.force, wait.count()),
-          wait + limits::kLongestPromotion);
+  const std::string request =
+      fmt::format("MIRROR PROMOTE {} force={:d} wait={}", selection_option(options), options.force, wait.count());
+  if (const auto ended = confirm_deletions(connection, request, options.preview)) return *ended;
+  const auto reply = ask(connection, request, wait + limits::kLongestPromotion);
   if (!reply) return report(reply.error(), RequestKind::kOther, {});
   const Json promoted = Json::parse(*reply, nullptr, false);
   return options.json || !promoted.contains("topics") ? print_reply(*reply) : print_text(promotion_text(promoted));
@@ -188,6 +188,7 @@ void add_mirror_commands(CLI::App& family, MirrorOptions& options) {
       ->check(CLI::Range(0, 86'400));
   CLI::App* promotion = add("promote", "verify topics, then let clients write to them", nullptr);
   add_selection(*promotion, options);
+  add_preview_flags(*promotion, options.preview);
   promotion->add_flag("--force", options.force, "at once and without the source; prints what may be missing");
   promotion->add_option("--wait", options.wait_seconds, "seconds to wait at most (60)")
       ->check(CLI::Range(3, 86'400))

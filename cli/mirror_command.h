@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/deletion_preview.h"
 #include "cli/exit_status.h"
 #include "walrus/client/connection.h"
 
@@ -24,6 +25,7 @@ struct MirrorOptions {
   bool all_records = false;
   std::uint32_t wait_seconds = 60;
   bool json = false;
+  PreviewOptions preview{};
 };
 
 void add_mirror_commands(CLI::App& family, MirrorOptions& options);

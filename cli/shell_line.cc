@@ -12,20 +12,21 @@ namespace walrus::cli {
 namespace {
 
 constexpr std::string_view kBlanks = " \t\r\n";
-constexpr std::array<std::string_view, 46> kVerbs = {
-    "REGISTER", "PUT",     "GET",        "STATE",   "METRICS", "APPEND", "EXPECT", "FETCH",    "READ",   "COMMIT",
-    "SEEK",     "CURSORS", "FORGET",     "QUEUE",   "LEASE",   "ACK",    "NACK",   "EXTEND",   "TOPICS", "NODES",
-    "DESCRIBE", "ALTER",   "TRIM",       "DELETE",  "DRAIN",   "MPUT",   "FENCE",  "PRODUCER", "HELLO",  "RECOVER",
-    "REMOVE",   "AUTH",    "USERS",      "SETUSER", "DELUSER", "RIGHTS", "GRANT",  "REVOKE",   "STATS",  "TRANSACTIONS",
-    "ABORT",    "RESTORE", "CHECKPOINT", "MIRRORS", "MIRROR",  "SCRUB"};
+constexpr std::array<std::string_view, 50> kVerbs = {
+    "REGISTER", "PUT",    "GET",      "STATE",        "METRICS", "APPEND",  "EXPECT",     "FETCH",   "READ",
+    "COMMIT",   "SEEK",   "CURSORS",  "FORGET",       "QUEUE",   "LEASE",   "ACK",        "NACK",    "EXTEND",
+    "TOPICS",   "NODES",  "DESCRIBE", "ALTER",        "TRIM",    "DELETE",  "DRAIN",      "MPUT",    "FENCE",
+    "PRODUCER", "HELLO",  "RECOVER",  "REMOVE",       "AUTH",    "USERS",   "SETUSER",    "DELUSER", "RIGHTS",
+    "GRANT",    "REVOKE", "STATS",    "TRANSACTIONS", "ABORT",   "RESTORE", "CHECKPOINT", "MIRRORS", "MIRROR",
+    "SCRUB",    "CREATE", "SETTINGS", "DEFAULTS",     "PREVIEW"};
 /// Verbs whose lines contain passwords.
 constexpr std::array<std::string_view, 2> kSecretVerbs = {"AUTH", "SETUSER"};
 constexpr std::array<std::string_view, 9> kGroupVerbs = {"READ",  "COMMIT", "SEEK", "FORGET", "QUEUE",
                                                          "LEASE", "ACK",    "NACK", "EXTEND"};
-constexpr std::array<std::string_view, 21> kVerbsWithoutTopic = {
-    "METRICS", "NODES",        "TOPICS",  "DRAIN",      "PRODUCER", "HELLO",  "REMOVE",
-    "AUTH",    "USERS",        "SETUSER", "DELUSER",    "RIGHTS",   "GRANT",  "REVOKE",
-    "STATS",   "TRANSACTIONS", "ABORT",   "CHECKPOINT", "MIRRORS",  "MIRROR", "SCRUB"};
+constexpr std::array<std::string_view, 23> kVerbsWithoutTopic = {
+    "METRICS", "NODES",      "TOPICS",  "DRAIN",  "PRODUCER", "HELLO",    "REMOVE", "AUTH",
+    "USERS",   "SETUSER",    "DELUSER", "RIGHTS", "GRANT",    "REVOKE",   "STATS",  "TRANSACTIONS",
+    "ABORT",   "CHECKPOINT", "MIRRORS", "MIRROR", "SCRUB",    "DEFAULTS", "PREVIEW"};
 
 template <std::size_t size>
 bool is_one_of(std::string_view verb, const std::array<std::string_view, size>& verbs) {

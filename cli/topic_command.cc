@@ -67,18 +67,39 @@ std::string held_back_table(client::Connection& connection, const std::string& d
   return rows.size() > 1 ? "\n" + table_text(rows) : "";
 }
 
+/// The rows of SETTINGS or DEFAULTS.
+std::string settings_table(const Json& settings, bool all) {
+  std::vector<TableRow> rows{{"SETTING", "VALUE", "SOURCE"}};
+  for (const Json& setting : settings) {
+    if (all || setting.value("source", "") != "default") rows.push_back(row_of(setting, {"name", "value", "source"}));
+  }
+  return rows.size() > 1 ? table_text(rows) : "All settings have their built-in defaults.\n";
+}
+
 ExitStatus describe(client::Connection& connection, const TopicCommandOptions& options) {
   const auto reply = ask(connection, "DESCRIBE " + options.topic);
   if (!reply) return report(reply.error(), RequestKind::kOther, options.topic);
-  return print_text(options.json ? *reply + "\n" : topic_description(*reply) + held_back_table(connection, *reply));
+  auto description = nlohmann::ordered_json::parse(*reply, nullptr, false);
+  if (!description.is_object()) return print_reply(*reply);
+  const auto listed = ask(connection, "SETTINGS " + description.value("topic", options.topic));
+  const Json settings = Json::parse(listed.value_or(""), nullptr, false);
+  if (options.json) {
+    if (settings.contains("settings")) description["settings"] = settings["settings"];
+    return print_reply(description.dump());
+  }
+  const std::string table = settings.contains("settings") ? settings_table(settings["settings"], options.all)
+                                                          : fmt::format("Its settings are not shown: {}.\n",
+                                                                        listed ? "no list" : listed.error().text);
+  return print_text(topic_description(*reply) + held_back_table(connection, *reply) + "\n" + table);
 }
 
 /// On a terminal the name has to be typed again; otherwise --yes is required.
-bool is_confirmed(const client::Connection& connection, const TopicCommandOptions& options) {
-  if (options.yes) return true;
+bool is_confirmed(client::Connection& connection, const TopicCommandOptions& options) {
+  if (options.preview.yes) return true;
   if (::isatty(STDIN_FILENO) == 0) return false;
+  announce_deletions(connection, "DELETE " + options.topic);
   std::cerr << "This deletes every record of '" << options.topic << "' in the cluster at " << connection.address()
-            << ", for good. Type its name to go on: ";
+            << ". Type its name to go on: ";
   std::string typed;
   return std::getline(std::cin, typed) && typed == options.topic;
 }
@@ -87,6 +108,35 @@ ExitStatus change(client::Connection& connection, const std::string& request, co
   const auto reply = ask(connection, request);
   if (!reply) return report(reply.error(), RequestKind::kOther, topic);
   return print_text(reply->empty() ? "OK\n" : *reply + "\n");
+}
+
+ExitStatus change_if_confirmed(client::Connection& connection, const std::string& request,
+                               const TopicCommandOptions& options) {
+  const auto ended = confirm_deletions(connection, request, options.preview, options.topic);
+  return ended ? *ended : change(connection, request, options.topic);
+}
+
+ExitStatus create(client::Connection& connection, const std::string& words, const std::string& topic) {
+  const auto reply = ask(connection, "CREATE " + words);
+  const bool is_old_server = !reply && reply.error().text.starts_with("unknown command");
+  if (is_old_server) return change(connection, "REGISTER " + words, topic);
+  return reply ? print_text("OK\n") : report(reply.error(), RequestKind::kOther, topic);
+}
+
+ExitStatus remove(client::Connection& connection, const TopicCommandOptions& options) {
+  const std::string request = "DELETE " + options.topic + (options.skips_backup ? " no-backup" : "");
+  if (options.skips_backup) std::cerr << "Records that no checkpoint has yet cannot be restored afterwards.\n";
+  if (options.preview.dry_run) return change_if_confirmed(connection, request, options);
+  if (is_confirmed(connection, options)) return change(connection, request, options.topic);
+  return report(ExitStatus::kUsage, "nothing was deleted: say --yes when it is meant");
+}
+
+ExitStatus list_defaults(client::Connection& connection, bool as_json) {
+  const auto reply = ask(connection, "DEFAULTS");
+  if (!reply) return report(reply.error(), RequestKind::kOther, {});
+  const Json listed = Json::parse(*reply, nullptr, false);
+  return as_json || !listed.contains("settings") ? print_reply(*reply)
+                                                 : print_text(settings_table(listed["settings"], true));
 }
 
 /// A time in the future is a mistake: it would delete all sealed segments.
@@ -109,10 +159,11 @@ void note_other_partitions(client::Connection& connection, const std::string& na
 
 ExitStatus restore(client::Connection& connection, const TopicCommandOptions& options) {
   constexpr auto kBucketTime = std::chrono::minutes(2);
-  const auto at_ms = protocol::parse_typed_time(options.at);
+  const auto at_ms = protocol::parse_typed_time(options.at.empty() ? "latest" : options.at);
   if (!at_ms) return report(ExitStatus::kUsage, "--at: " + at_ms.error().detail);
+  const std::string at = options.at.empty() ? "" : fmt::format(" at={}", *at_ms);
   const std::string as = options.new_name.empty() ? "" : " as=" + options.new_name;
-  const auto reply = ask(connection, fmt::format("RESTORE {} at={}{}", options.topic, *at_ms, as), kBucketTime);
+  const auto reply = ask(connection, "RESTORE " + options.topic + at + as, kBucketTime);
   return reply ? print_text("restored as of " + *reply + "\n")
                : report(reply.error(), RequestKind::kOther, options.topic);
 }
@@ -129,8 +180,10 @@ ExitStatus trim(client::Connection& connection, const TopicCommandOptions& optio
     if (!found) return report(found.error(), RequestKind::kOther, options.topic);
     offset = std::to_string(found->empty() ? found->next_offset() : (*found->begin()).offset);
   }
-  const ExitStatus status = change(connection, fmt::format("TRIM {} {}", options.topic, offset), options.topic);
-  if (status == ExitStatus::kOk) note_other_partitions(connection, options.topic, "trimmed");
+  const ExitStatus status = change_if_confirmed(connection, fmt::format("TRIM {} {}", options.topic, offset), options);
+  if (status == ExitStatus::kOk && !options.preview.dry_run) {
+    note_other_partitions(connection, options.topic, "trimmed");
+  }
   return status;
 }
 
@@ -170,6 +223,9 @@ std::string topic_description(const std::string& json) {
     text += fmt::format("  {:<18} {}, led by {}\n", "partitions", cell(topic["partitions"]),
                         cell(topic.value("partition_leaders", Json())));
   }
+  if (topic.contains("being_deleted")) {
+    text += "  It takes no more writes, and is deleted when the bucket has its records.\n";
+  }
   text += '\n';
   std::vector<TableRow> rows{{"SEGMENT", "STATE", "FROM", "TO", "LEADER", "REPLICAS", "EPOCH", "BYTES"}};
   for (const Json& segment : topic["segments"]) {
@@ -194,9 +250,12 @@ ExitStatus run_topic(client::Connection& connection, const TopicCommandOptions& 
     case Action::kDescribe:
       return describe(connection, options);
     case Action::kCreate:
-      return change(connection, "REGISTER " + words, options.topic);
+      return create(connection, words, options.topic);
     case Action::kAlter:
-      return change(connection, "ALTER " + words, options.topic);
+      return change_if_confirmed(connection, "ALTER " + words, options);
+    case Action::kDefaults:
+      if (options.options.empty()) return list_defaults(connection, options.json);
+      return change_if_confirmed(connection, "DEFAULTS" + words, options);
     case Action::kTrim:
       return trim(connection, options);
     case Action::kRestore:
@@ -204,8 +263,7 @@ ExitStatus run_topic(client::Connection& connection, const TopicCommandOptions& 
     case Action::kRecover:
       return recover(connection, options.topic);
     case Action::kDelete:
-      if (is_confirmed(connection, options)) return change(connection, "DELETE " + options.topic, options.topic);
-      return report(ExitStatus::kUsage, "nothing was deleted: say --yes when it is meant");
+      return remove(connection, options);
   }
   return ExitStatus::kUsage;
 }

@@ -1,4 +1,4 @@
-// walrus-cli topic list|describe|create|alter|trim|delete|restore|recover: the topics of the cluster. Main thread.
+// walrus-cli topic list|describe|create|alter|trim|delete|restore|recover, and walrus-cli defaults. Main thread.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
@@ -7,22 +7,25 @@
 #include <string>
 #include <vector>
 
+#include "cli/deletion_preview.h"
 #include "cli/exit_status.h"
 #include "walrus/client/connection.h"
 
 namespace walrus::cli {
 
 struct TopicCommandOptions {
-  enum class Action : std::uint8_t { kList, kDescribe, kCreate, kAlter, kTrim, kDelete, kRestore, kRecover };
+  enum class Action : std::uint8_t { kList, kDescribe, kCreate, kAlter, kTrim, kDelete, kRestore, kRecover, kDefaults };
   Action action = Action::kList;
   std::string topic{};
-  std::vector<std::string> options{};  ///< create, alter: name=value
+  std::vector<std::string> options{};  ///< create, alter, defaults: name=value
   std::string before{};                ///< trim: the position of the first record to keep
   std::string at{};                    ///< restore: the time, as typed
   std::string new_name{};              ///< restore
-  bool yes = false;                    ///< delete: do not ask
-  bool lose_data = false;              ///< recover: confirms the loss
-  bool json = false;                   ///< list, describe: as the server sent it
+  PreviewOptions preview{};
+  bool skips_backup = false;  ///< delete
+  bool all = false;           ///< describe: also the settings that have their built-in default
+  bool lose_data = false;     ///< recover: confirms the loss
+  bool json = false;          ///< list, describe: as the server sent it
 };
 
 /// The rows of all pages of TOPICS.

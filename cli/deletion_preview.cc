@@ -1,0 +1,93 @@
+#include "cli/deletion_preview.h"
+
+#include <CLI/CLI.hpp>
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <iostream>
+#include <unistd.h>
+
+#include "base/standard_streams.h"
+#include "base/text_encoding.h"
+#include "cli/console.h"
+#include "cli/one_off.h"
+#include "cli/progress.h"
+#include "client/answer.h"
+
+namespace walrus::cli {
+namespace {
+
+constexpr auto kCountingTime = std::chrono::seconds(45);
+
+std::string topic_loss_text(const nlohmann::json& topic) {
+  const auto count = [](const nlohmann::json& in, const char* name) { return in.value(name, std::uint64_t{0}); };
+  const std::string name = topic.value("name", "");
+  std::string text;
+  if (count(topic, "records") > 0) {
+    text += fmt::format("{}: up to {} of {} records are deleted.\n", name, with_commas(count(topic, "records")),
+                        with_commas(count(topic, "of_records")));
+  }
+  for (const nlohmann::json& group : topic.value("groups", nlohmann::json::array())) {
+    text += fmt::format("  The group {} has not read {} of them.\n", group.value("name", ""),
+                        with_commas(count(group, "unread")));
+  }
+  if (topic.value("begins_compaction", false)) {
+    text += name + ": compaction deletes all but the newest record of each key.\n";
+  }
+  if (const std::uint64_t unknown = count(topic, "uncounted_partitions"); unknown > 0) {
+    text += fmt::format("{}: what is deleted in {} of its partitions could not be counted.\n", name, unknown);
+  }
+  return text;
+}
+
+}  // namespace
+
+void add_preview_flags(CLI::App& command, PreviewOptions& options) {
+  command.add_flag("--dry-run", options.dry_run, "only print which records this would delete");
+  command.add_flag("--yes", options.yes, "do not ask for confirmation");
+}
+
+std::string preview_text(const std::string& json) {
+  const auto preview = nlohmann::json::parse(json, nullptr, false);
+  if (!preview.is_object()) return json + "\n";
+  std::string text;
+  for (const nlohmann::json& topic : preview.value("topics", nlohmann::json::array())) text += topic_loss_text(topic);
+  if (const auto more = preview.value("unlisted_topics", std::uint64_t{0}); more > 0) {
+    text += fmt::format("Topics that lose records and are not listed: {}.\n", more);
+  }
+  if (!text.empty() && !preview.value("has_bucket", false)) {
+    text += "The cluster has no backup, so this cannot be undone.\n";
+  }
+  return printable(text);
+}
+
+bool announce_deletions(client::Connection& connection, const std::string& request) {
+  const auto reply = ask(connection, "PREVIEW " + request, kCountingTime);
+  if (!reply && reply.error().kind == client::ErrorKind::kServer && !client::is_transient(reply.error().text)) {
+    return false;
+  }
+  const std::string text =
+      reply ? preview_text(*reply) : fmt::format("What this deletes is unknown: {}.\n", reply.error().text);
+  print_stderr("{}", text);
+  return !text.empty();
+}
+
+std::optional<ExitStatus> confirm_deletions(client::Connection& connection, const std::string& request,
+                                            const PreviewOptions& options, const std::string& topic) {
+  if (options.dry_run) {
+    const auto reply = ask(connection, "PREVIEW " + request, kCountingTime);
+    if (!reply) return report(reply.error(), RequestKind::kOther, topic);
+    const std::string text = preview_text(*reply);
+    return print_text(text.empty() ? "This deletes none of the present records.\n" : text);
+  }
+  if (options.yes || ::isatty(STDIN_FILENO) == 0 || ::isatty(STDERR_FILENO) == 0) return std::nullopt;
+  if (!announce_deletions(connection, request)) return std::nullopt;
+  std::cerr << "Go on in the cluster at " << connection.address() << "? [y/N] ";
+  std::string typed;
+  if (std::getline(std::cin, typed) && (typed.starts_with('y') || typed.starts_with('Y'))) return std::nullopt;
+  return report(ExitStatus::kRefused, "nothing was changed");
+}
+
+}  // namespace walrus::cli

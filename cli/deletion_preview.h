@@ -1,0 +1,32 @@
+// Says what a request would delete before it is sent, and asks at a terminal. Main thread.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "cli/exit_status.h"
+#include "walrus/client/connection.h"
+
+namespace CLI {  // NOLINT(readability-identifier-naming): the library's name
+class App;
+}
+
+namespace walrus::cli {
+
+struct PreviewOptions {
+  bool dry_run = false;
+  bool yes = false;
+};
+void add_preview_flags(CLI::App& command, PreviewOptions& options);
+
+/// The JSON of PREVIEW as text; empty if nothing is deleted.
+std::string preview_text(const std::string& json);
+/// Prints on stderr what `request` would delete. False if it deletes nothing, or will be refused.
+bool announce_deletions(client::Connection& connection, const std::string& request);
+
+/// Nothing if `request` is to be sent; otherwise the status with which the command ends. Only a terminal is asked, so
+/// scripts go on.
+std::optional<ExitStatus> confirm_deletions(client::Connection& connection, const std::string& request,
+                                            const PreviewOptions& options, const std::string& topic = {});
+
+}  // namespace walrus::cli

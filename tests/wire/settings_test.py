@@ -1,0 +1,191 @@
+"""Topic settings, group names, and what is said before records are deleted (docs/reference/topic-configs.md)."""
+
+import json
+import os
+import pty
+import subprocess
+import time
+import urllib.request
+
+from confluent_kafka import Consumer, Producer, TopicPartition
+
+from node_case import WALRUS_CLI, NodeCase
+from nodes import Client, until
+
+
+def http(node, method, path, body=None):
+    request = urllib.request.Request(f"http://127.0.0.1:{node.admin_port}{path}", body and json.dumps(body).encode(), method=method,
+                                     headers={"Content-Type": "application/json"} if body else {})
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60) as response:
+        return response.read().decode()
+
+
+class SettingsCase(NodeCase):
+    def fill(self, node, topic, count):
+        self.cli(node, "produce", topic, stdin="".join(f"{number}\n" for number in range(count)))
+
+    def settings(self, node, topic):
+        rows = json.loads(self.cli(node, "topic", "describe", topic, "--json"))["settings"]
+        return {row["name"]: (row["value"], row["source"]) for row in rows}
+
+    def restart(self, node, *flags):
+        node.process.terminate()
+        self.await_exit(node, 0)
+        self.await_log(self.launch(node, *flags), "Kafka clients can connect")
+
+
+class Settings(SettingsCase):
+    def test_each_value_has_one_source_whatever_the_flags_of_the_node_are_later(self):
+        node = self.start("--default-retention-ms", "5000000", "--default-retention-bytes", "9000000")
+        self.cli(node, "topic", "create", "t", "retention_records=50", "compression.type=zstd", "partitions=2")
+        self.cli(node, "defaults", "retention_bytes=0")
+        self.restart(node, "--default-retention-ms", "1")
+        found = self.settings(node, "t")
+        self.assertEqual([found[name] for name in ("walrus.retention.records", "retention.bytes", "retention.ms", "segment.jitter.ms")],
+                         [("50", "topic"), ("-1", "cluster"), ("5000000", "creation"), ("0", "default")])
+        self.cli(node, "defaults", "retention.bytes=")
+        self.assertEqual(self.settings(node, "t")["retention.bytes"], ("9000000", "creation"))
+
+    def test_the_values_of_an_earlier_level_stay(self):
+        node = self.start("--max-metadata-level", "9", "--default-retention-ms", "5000000")
+        self.cli(node, "topic", "create", "usual")
+        self.cli(node, "topic", "create", "own", "retention_ms=0", "fsync=never", "segment_entries=7", "retention_records=90")
+        before = [self.settings(node, topic) for topic in ("usual", "own")]
+        self.restart(node, "--default-retention-ms", "5000000")
+        until(lambda: self.try_cli(node, "defaults", "retention.ms=7000000").returncode == 0, "the level has risen")
+        self.assertEqual(self.settings(node, "own"), before[1])
+        self.assertEqual(self.settings(node, "usual"), before[0] | {"retention.ms": ("7000000", "cluster")})
+
+    def test_create_fails_for_a_topic_with_other_settings(self):
+        node = self.start()
+        self.cli(node, "topic", "create", "t", "retention.ms=60000")
+        self.cli(node, "topic", "create", "t", "retention_ms=60000")
+        refused = self.try_cli(node, "topic", "create", "t", "retention.ms=604800000")
+        self.assertEqual((refused.returncode, "with other options: retention.ms" in refused.stderr), (1, True))
+
+
+class Previews(SettingsCase):
+    def at_terminal(self, node, typed, *words):
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        os.write(ours, typed)
+        done = subprocess.run([WALRUS_CLI, "--addr", f"127.0.0.1:{node.port}", *words], stdin=theirs, stderr=theirs, stdout=theirs)
+        os.close(theirs)
+        said = b""
+        while b"[y/N]" not in said:
+            said += os.read(ours, 4096)
+        return done.returncode, said.decode()
+
+    def test_a_lower_retention_is_counted_asked_about_and_logged(self):
+        node = self.start("--http-api=full", "--monitor-check-ms", "100")
+        self.fill(node, "t", 100)
+        self.fill(node, "other", 5)
+        self.cli(node, "topic", "alter", "other", "retention.ms=-1")
+        self.cli(node, "group", "seek", "t", "billing", "60")
+        said = "t: up to 100 of 100 records are deleted.\n  The group billing has not read 40 of them.\n"
+        for words in (("topic", "alter", "t", "retention.ms=0"), ("defaults", "retention.ms=0"), ("topic", "delete", "t")):
+            self.assertEqual(self.cli(node, *words, "--dry-run"), said + "The cluster has no backup, so this cannot be undone.\n")
+        self.assertIn("up to 30 of 100", self.cli(node, "topic", "alter", "t", "retention_records=70", "--dry-run"))
+        self.assertIn("none of the present", self.cli(node, "topic", "alter", "t", "retention.ms=86400000", "--dry-run"))
+        trim = json.loads(http(node, "POST", "/v1/topics/t/trim?before=70&dry_run=true"))["topics"][0]
+        self.assertEqual((trim["records"], trim["groups"]), (70, [{"name": "billing", "unread": 10}]))
+        wide = json.loads(http(node, "PATCH", "/v1/defaults?dry_run=true", {"configs": {"retention.ms": "0"}}))
+        self.assertEqual([topic["name"] for topic in wide["topics"]], ["t"])
+
+        status, asked = self.at_terminal(node, b"n\n", "topic", "alter", "t", "retention.ms=0")
+        self.assertEqual((status, "has not read 40" in asked), (1, True))
+        self.assertEqual((self.settings(node, "t")["retention.ms"], Client([node]).values("t")), (("-1", "default"), list(range(100))))
+        self.assertEqual(self.at_terminal(node, b"y\n", "topic", "alter", "t", "retention.ms=0")[0], 0)
+        self.await_log(node, '"values":{"retention.ms":{"old":"-1","new":"0"}}')
+        self.await_log(node, "topic t: retention has deleted the offsets 0 to 99")
+
+    def test_the_count_is_not_below_what_is_deleted_with_uneven_sizes_and_times(self):
+        node = self.start()
+        self.cli(node, "topic", "create", "t", "segment_entries=100")
+        self.fill(node, "t", 500)
+        self.cli(node, "produce", "t", stdin=50 * ("x" * 10_000 + "\n"))
+        self.assertRegex(self.cli(node, "topic", "alter", "t", "retention.bytes=400000", "--dry-run"), r"up to 51\d of 550")
+        producer = Producer({"bootstrap.servers": f"127.0.0.1:{node.kafka_port}"})
+        producer.produce("ahead", b"x", timestamp=int(time.time() * 1000) + 3_000_000)
+        self.assertEqual(producer.flush(60), 0)
+        self.assertIn("up to 1 of 1", self.cli(node, "topic", "alter", "ahead", "retention.ms=5000", "--dry-run"))
+
+
+class GroupNames(SettingsCase):
+    def consumer(self, node):
+        consumer = Consumer({"bootstrap.servers": f"127.0.0.1:{node.kafka_port}", "group.id": "billing", "log_level": 0})
+        self.addCleanup(consumer.close)
+        return consumer
+
+    def rows(self, node, topic="t"):
+        rows = json.loads(self.cli(node, "group", "list", topic, "--json"))
+        return [(row.get("kind", "cursor"), row["offset"]) for row in rows if row["group"] == "billing"]
+
+    def test_a_consumer_group_takes_over_the_cursor_of_its_name(self):
+        node = self.start()
+        self.fill(node, "t", 100)
+        self.cli(node, "group", "seek", "t", "billing", "50")
+        consumer = self.consumer(node)
+        self.assertEqual(consumer.committed([TopicPartition("t", 0)], 60)[0].offset, 50)
+        consumer.commit(offsets=[TopicPartition("t", 0, 80)], asynchronous=False)
+        self.assertEqual(self.rows(node), [("kafka", 80)])
+        self.cli(node, "group", "seek", "t", "billing", "earliest")
+        self.assertEqual(consumer.committed([TopicPartition("t", 0)], 60)[0].offset, 0)
+        self.assertIn("is a group of Kafka clients", Client([node]).once("READ t billing").decode())
+        self.assertIn("the topic ends at 100", self.try_cli(node, "group", "seek", "t", "billing", "1798843085000").stderr)
+        self.assertEqual(self.rows(node), [("kafka", 0)])
+
+    def test_the_first_commit_takes_over_the_cursors_of_all_partitions(self):
+        node = self.start()
+        self.cli(node, "topic", "create", "t", "partitions=2")
+        for partition in ("t#0", "t#1"):
+            self.fill(node, partition, 10)
+            Client([node]).ask(f"COMMIT {partition} billing 5")
+        self.consumer(node).commit(offsets=[TopicPartition("t", 1, 8)], asynchronous=False)
+        self.assertEqual(self.rows(node), [("kafka", 5), ("kafka", 8)])
+
+    def test_the_cursor_of_a_twin_leaves_its_offset_where_the_consumer_group_has_none(self):
+        node = self.start("--max-metadata-level", "10")
+        self.cli(node, "topic", "create", "t", "partitions=2")
+        for partition in ("t#0", "t#1"):
+            self.fill(node, partition, 10)
+            Client([node]).ask(f"COMMIT {partition} billing 5")
+        self.consumer(node).commit(offsets=[TopicPartition("t", 1, 8)], asynchronous=False)
+        self.restart(node)
+        until(lambda: node.metrics()["metadata_level"] > 10, "the level has risen")
+        self.cli(node, "group", "delete", "t", "billing", "--kind", "cursor")
+        self.assertEqual(self.rows(node), [("kafka", 5), ("kafka", 8)])
+
+    def test_twins_of_an_earlier_level_are_shown_and_can_be_resolved(self):
+        node = self.start("--max-metadata-level", "10")
+        self.fill(node, "t", 100)
+        Client([node]).ask("COMMIT t billing 50")
+        self.consumer(node).commit(offsets=[TopicPartition("t", 0, 80)], asynchronous=False)
+        self.restart(node)
+        until(lambda: node.metrics()["metadata_level"] > 10, "the level has risen")
+        self.assertIn("billing is both a cursor and a group of Kafka clients", self.try_cli(node, "group", "list").stderr)
+        self.assertIn("--kind", self.try_cli(node, "group", "seek", "t", "billing", "0").stderr)
+        self.cli(node, "group", "seek", "t", "billing", "70", "--kind", "kafka")
+        self.assertEqual(self.rows(node), [("cursor", 50), ("kafka", 70)])
+        self.cli(node, "group", "delete", "t", "billing", "--kind", "cursor")
+        self.assertEqual(self.rows(node), [("kafka", 70)])
+
+    def test_partition_0_can_be_named(self):
+        node = self.start()
+        self.cli(node, "topic", "create", "t", "partitions=2")
+        self.fill(node, "t#0", 10)
+        self.fill(node, "t#1", 10)
+        self.cli(node, "group", "seek", "t", "billing", "5")
+        self.cli(node, "group", "seek", "t#0", "billing", "6")
+        self.assertEqual(self.rows(node), [("cursor", 6), ("cursor", 5)])
+        for words in (("topic", "delete", "t#0", "--yes"), ("topic", "create", "new#0"), ("register", "new#0")):
+            self.assertEqual(self.try_cli(node, *words).returncode, 1, words)
+        self.assertEqual([topic["topic"] for topic in json.loads(self.cli(node, "topic", "list", "--json"))], ["t"])
+
+    def test_a_look_with_the_shared_cursor_is_no_use_and_can_be_removed(self):
+        node = self.start()
+        self.fill(node, "t", 10)
+        self.cli(node, "consume", "t", "--max", "1")
+        until(lambda: 'walrus_shared_cursor_relied_on{topic="t",group="_shared"} 0' in http(node, "GET", "/metrics"), "it is listed")
+        self.cli(node, "group", "delete", "t", "_shared")
+        until(lambda: 'group="_shared"' not in http(node, "GET", "/metrics"), "its series are gone")
