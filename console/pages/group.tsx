@@ -11,14 +11,18 @@ import { Absent, Facts, Failure, State, UserText } from "../ui/text";
 import { GroupState, Kind } from "./groups";
 import { HistoryCharts } from "./history";
 import { Queue } from "./queue";
-import { LagTime, partitionName, POSITIONS, TopicLink } from "./shared";
+import { LagTime, POSITIONS, TopicLink } from "./shared";
 import { HeldBackNote } from "./transactions";
 
 const TYPING_MS = 250;
 
-function SeekGroup({ group: { topic, name, partitions }, close }: { group: Group; close: () => void }) {
+const kindWords = (group?: Group) => (group?.has_twin ? ["--kind", group.kind === "kafka" ? "kafka" : "cursor"] : []);
+const twinKind = (group?: Group) => (group?.has_twin ? group.kind : undefined);
+
+function SeekGroup({ group, close }: { group: Group; close: () => void }) {
+  const { topic, name, partitions } = group;
   const [{ to, partition }, bind] = useFields({ to: "earliest", partition: "" });
-  const url = api(["topics", topic, "groups", name, "seek"], { to, partition });
+  const url = api(["topics", topic, "groups", name, "seek"], { to, partition, kind: twinKind(group) });
   const [preview, setPreview] = useState<{ url: string; seek?: Seek; error?: Error }>();
   useEffect(() => {
     let isWanted = true;
@@ -30,10 +34,9 @@ function SeekGroup({ group: { topic, name, partitions }, close }: { group: Group
     };
   }, [url]);
   const { seek, error } = preview?.url === url ? preview : { seek: undefined, error: undefined };
-  // walrus-cli cannot move a group in partition 0 alone: that name stands for the whole topic.
   return (
     <Dialog title={<>Move <UserText text={name} /></>} verb="Move" call={{ method: "POST", url }} disabled={!seek} close={close}
-      cli={partition === "0" ? undefined : ["group", "seek", partitionName(topic, Number(partition)), name, to]}>
+      cli={["group", "seek", partition ? `${topic}#${partition}` : topic, name, to, ...kindWords(group)]}>
       <div className="fields">
         <Field label={`To: ${POSITIONS}`}><input {...bind("to")} className="mono" /></Field>
         <Field label="Partition">
@@ -69,8 +72,8 @@ export function GroupPage({ topic, name, kind }: { topic: string; name: string; 
   const path = ["topics", topic, "groups", name];
   const { data: group, error } = useResource<Group>(api(path, { kind }));
   const remove = (close: () => void) => (
-    <Dialog title={<>Delete <UserText text={name} /></>} verb="Delete" confirm={name} call={{ method: "DELETE", url: api(path) }}
-      cli={["group", "delete", topic, name]} done={() => go(topicHref(topic, { tab: "groups" }))} close={close}>
+    <Dialog title={<>Delete <UserText text={name} /></>} verb="Delete" confirm={name} call={{ method: "DELETE", url: api(path, { kind: twinKind(group) }) }}
+      cli={["group", "delete", topic, name, ...kindWords(group)]} done={() => go(topicHref(topic, { tab: "groups" }))} close={close}>
       <p>The group loses its position in this topic. The records stay.</p>
     </Dialog>
   );
@@ -95,6 +98,7 @@ export function GroupPage({ topic, name, kind }: { topic: string; name: string; 
             Leased: group.leased,
             Failed: group.failed,
           }} />
+          {group.has_twin && <State tone="warning">A cursor and a group of Kafka clients have this name. Delete the one that nobody uses</State>}
           {group.unanswered_partitions.length > 0 && (
             <State tone="warning">No answer for {counted(group.unanswered_partitions.length, "partition")}</State>
           )}

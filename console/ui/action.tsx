@@ -3,7 +3,9 @@ import { ChangeEvent, FormEvent, ReactNode, useEffect, useRef, useState } from "
 import { createPortal } from "react-dom";
 import { Call, contentType, refresh, send } from "../api/client";
 import { Session, useSession } from "../api/session";
+import type { DeletionPreview } from "../api/types";
 import { quoted } from "./format";
+import { deletesRecords, dryRun, Losses } from "./losses";
 import { Command, Failure, UserText } from "./text";
 
 export function curlLogin({ user, byOauth }: Session): string[] {
@@ -28,18 +30,23 @@ export interface DialogProps<Answer> {
   cli?: string[];
   /** For what cannot be undone: the name that the user must type. */
   confirm?: string;
+  /** For a change that may delete records: a dry run comes first, and if it finds any, the user must type this name. */
+  confirmLosses?: string;
   disabled?: boolean;
   done?: (answer: Answer) => void;
   close: () => void;
   children?: ReactNode;
 }
 
-export function Dialog<Answer>({ title, verb, call, cli, confirm, disabled, done, close, children }: DialogProps<Answer>) {
+export function Dialog<Answer>({ title, verb, call, cli, confirmLosses, disabled, done, close, children, ...rest }: DialogProps<Answer>) {
   const session = useSession();
   const ref = useRef<HTMLDialogElement>(null);
   const [typed, setTyped] = useState("");
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<Error>();
+  const [counted, setCounted] = useState<{ call: string; preview: DeletionPreview }>();
+  const losses = counted?.call === JSON.stringify(call) ? counted.preview : undefined;
+  const confirm = losses ? confirmLosses : rest.confirm;
   useEffect(() => {
     const dialog = ref.current;
     dialog?.showModal();
@@ -50,9 +57,16 @@ export function Dialog<Answer>({ title, verb, call, cli, confirm, disabled, done
     event.preventDefault();
     setBusy(true);
     try {
-      const answer = await send<Answer>(call);
-      ref.current?.close();
-      done?.(answer);
+      const preview = confirmLosses === undefined || losses ? undefined : await dryRun(call);
+      if (preview && deletesRecords(preview)) {
+        setTyped("");
+        setError(undefined);
+        setCounted({ call: JSON.stringify(call), preview });
+      } else {
+        const answer = await send<Answer>(call);
+        ref.current?.close();
+        done?.(answer);
+      }
     } catch (thrown) {
       setError(thrown as Error);
     }
@@ -66,6 +80,7 @@ export function Dialog<Answer>({ title, verb, call, cli, confirm, disabled, done
       <form onSubmit={submit}>
         <h2 id="dialog-title">{title}</h2>
         {children}
+        {losses && <Losses preview={losses} />}
         {confirm !== undefined && (
           <label className="field">
             <span>Type <UserText text={confirm} /> to confirm</span>
@@ -77,7 +92,7 @@ export function Dialog<Answer>({ title, verb, call, cli, confirm, disabled, done
         <Failure error={error} />
         <div className="bar">
           <button type="button" onClick={() => ref.current?.close()}>Cancel</button>
-          <button className={confirm === undefined ? "primary" : "primary danger"} disabled={isBusy || disabled || typed !== (confirm ?? "")}>
+          <button className={confirm === undefined ? "primary" : "primary danger"} disabled={isBusy || disabled || (confirm !== undefined && typed !== confirm)}>
             {verb}
           </button>
         </div>

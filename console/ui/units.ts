@@ -22,7 +22,7 @@ const SIZE: Units = {
 };
 
 /** By the name of an option or config. */
-const unitsOf = (name: string): Units | undefined => (/[._]ms$/.test(name) ? TIME : /[._]bytes(_per_second)?$/.test(name) ? SIZE : undefined);
+const unitsOf = (name: string): Units | undefined => (/[._]ms$/.test(name) ? TIME : /[._]bytes([._]per[._]second)?$/.test(name) ? SIZE : undefined);
 
 /** The value in milliseconds or bytes, or why the text is none. Other settings are only trimmed. */
 export function parseSetting(name: string, typed: string): { value: string; error?: string } {

@@ -1,4 +1,4 @@
-// The dialogs that set the options and the Kafka configs of a topic.
+// The dialogs that set the settings of a topic.
 import { useState } from "react";
 import { api } from "../../api/client";
 import type { Topic, TopicList } from "../../api/types";
@@ -58,21 +58,13 @@ function useOptions(shown: Option[], unset: (name: Option) => string, topic?: To
   };
 }
 
-/** A request that has configs must give the retention as configs, too. There, -1 is no limit. */
-function withPolicy(query: Record<string, string>, policy: string) {
-  if (policy === "delete") return { query, body: undefined };
-  const { retention_ms: ms, retention_bytes: bytes, ...rest } = query;
-  const asConfig = (value: string | undefined) => (value === "0" ? "-1" : value);
-  return { query: rest, body: { configs: { "cleanup.policy": policy, "retention.ms": asConfig(ms), "retention.bytes": asConfig(bytes) } } };
-}
-
 export function CreateTopic({ close }: { close: () => void }) {
   const [{ name, policy }, bind] = useFields({ name: "", policy: "delete" });
   const defaults: Partial<Record<Option, number>> = useResource<TopicList>(api(["topics"], { max: 1 }), 0).data?.defaults ?? {};
   const unset = (option: Option) => meaningOf(option, String(defaults[option])) || String(defaults[option] ?? "");
-  const { query: options, isValid, fields } = useOptions(OPTIONS.slice(0, policy === "compact" ? 2 : 4), unset);
-  const { query, body } = withPolicy(options, policy);
-  const words = Object.entries({ ...query, ...body?.configs }).filter(([, value]) => value !== undefined).map((pair) => pair.join("="));
+  const { query, isValid, fields } = useOptions(OPTIONS.slice(0, policy === "compact" ? 2 : 4), unset);
+  const body = policy === "delete" ? undefined : { configs: { "cleanup.policy": policy } };
+  const words = Object.entries({ ...query, ...body?.configs }).map((pair) => pair.join("="));
   return (
     <Dialog title="Create a topic" verb="Create" disabled={!name || !isValid} done={() => go(topicHref(name))} close={close}
       call={{ method: "PUT", url: api(["topics", name || "NAME"], query), body }}
@@ -91,9 +83,9 @@ export function AlterTopic({ topic, close }: { topic: Topic; close: () => void }
   const { query, words, isValid, fields } = useOptions(OPTIONS, unset, topic);
   return (
     <Dialog title={<>Change <UserText text={topic.name} /></>} verb="Save" disabled={words.length === 0 || !isValid} close={close}
-      call={{ method: "PATCH", url: api(["topics", topic.name], query) }} cli={["topic", "alter", topic.name, ...words]}>
+      call={{ method: "PATCH", url: api(["topics", topic.name], query) }} cli={["topic", "alter", topic.name, ...words]}
+      confirmLosses={topic.name}>
       {fields}
-      {words.some((word) => word.startsWith("retention")) && <p className="warning">Records beyond the new retention are deleted permanently.</p>}
       {"partitions" in query && <p className="warning">Partitions cannot be taken away again, and keys move to other partitions.</p>}
     </Dialog>
   );
@@ -108,13 +100,12 @@ export function AlterConfig({ topic, config, close }: { topic: string; config: T
   return (
     <Dialog title={<UserText text={name} />} verb="Save" disabled={error !== undefined} close={close}
       call={{ method: "PATCH", url: api(["topics", topic]), body: { configs: { [name]: value || null } } }}
-      cli={value ? ["topic", "alter", topic, `${name}=${value}`] : undefined}>
+      cli={["topic", "alter", topic, `${name}=${value}`]} confirmLosses={topic}>
       <p>{config.description}</p>
       <Field label={`Value. Empty is the default: ${byDefault || "none"}${meaning && ` (${meaning})`}`}>
         <input {...bind("value")} className="mono" placeholder={withUnit(name, byDefault)} />
         <Meaning name={name} text={text} />
       </Field>
-      {/^(retention\.|cleanup\.policy)/.test(name) && <p className="warning">Records that the new value does not keep are deleted permanently.</p>}
     </Dialog>
   );
 }

@@ -6,6 +6,7 @@ import type { PartitionList, Segment, SegmentList, Topic } from "../../api/types
 import { useResource } from "../../api/use_resource";
 import { Action, Dialog, Field, useFields } from "../../ui/action";
 import { bytes, dateTime, whole } from "../../ui/format";
+import { CountedLosses } from "../../ui/losses";
 import { go, groupHref, setQuery, topicHref, useRoute } from "../../ui/route";
 import { Pager, Table } from "../../ui/table";
 import { Amount, Failure, State, UserText } from "../../ui/text";
@@ -70,12 +71,12 @@ function Lanes({ topic, list }: { topic: string; list: SegmentList }) {
 
 function Trim({ topic, partition, close }: { topic: string; partition: number; close: () => void }) {
   const [{ before }, bind] = useFields({ before: "" });
+  const call = { method: "POST", url: api(["topics", topic, "trim"], { partition, before }) } as const;
   return (
-    <Dialog title={`Trim partition ${partition}`} verb="Trim" confirm={topic} disabled={!before} close={close}
-      call={{ method: "POST", url: api(["topics", topic, "trim"], { partition, before }) }}
+    <Dialog title={`Trim partition ${partition}`} verb="Trim" confirm={topic} disabled={!before} close={close} call={call}
       cli={["topic", "trim", partitionName(topic, partition), before || "POSITION"]}>
       <Field label={`Before: ${POSITIONS}`}><input {...bind("before")} className="mono" /></Field>
-      <p>The records before this position are lost permanently, also for groups that have not read them.</p>
+      {before && <CountedLosses call={call} />}
       <p className="muted">walrus-cli deletes only whole segments, so it may keep more.</p>
     </Dialog>
   );

@@ -1,7 +1,8 @@
 import { api } from "../../api/client";
 import type { Topic } from "../../api/types";
 import { Action, Dialog } from "../../ui/action";
-import { byteRate, bytes, counted, Measure, plain, seconds, whole } from "../../ui/format";
+import { byteRate, bytes, Measure, plain, seconds, whole } from "../../ui/format";
+import { CountedLosses } from "../../ui/losses";
 import { go } from "../../ui/route";
 import { Table } from "../../ui/table";
 import { Facts, UserText } from "../../ui/text";
@@ -10,14 +11,15 @@ import { AlterConfig, AlterTopic } from "./options";
 
 const limit = (value: number | null, as: (value: number) => Measure) => (value === null ? "no limit" : plain(as(value)));
 
+const SOURCES = { topic: "set", cluster: "default of the cluster", creation: "default at creation", default: "default" };
+
 function DeleteTopic({ topic, close }: { topic: Topic; close: () => void }) {
+  const call = { method: "DELETE", url: api(["topics", topic.name]) } as const;
   return (
     <Dialog title={<>Delete <UserText text={topic.name} /></>} verb="Delete" confirm={topic.name} done={() => go("#/topics")} close={close}
-      call={{ method: "DELETE", url: api(["topics", topic.name]) }} cli={["topic", "delete", topic.name]}>
-      <p>
-        All its records are lost permanently, and so are the positions of its groups. A moment ago it had {counted(topic.records, "record")} in{" "}
-        {plain(bytes(topic.bytes))}.
-      </p>
+      call={call} cli={["topic", "delete", topic.name]}>
+      <p>This deletes all its records, and the positions of its groups.</p>
+      <CountedLosses call={call} />
     </Dialog>
   );
 }
@@ -43,13 +45,13 @@ export function SettingsTab({ topic }: { topic: Topic }) {
         fsync: options.fsync ?? "as the node",
         "Write rate": limit(options.max_bytes_per_second, byteRate),
       }} />
-      <h2>Kafka configs</h2>
-      <Table label="Kafka configs" rows={topic.configs} id={(config) => config.name} empty="Needs the right: describe_configs topic" columns={[
+      <h2>All settings</h2>
+      <Table label="All settings" rows={topic.configs} id={(config) => config.name} empty="Needs the right: describe_configs topic" columns={[
         { title: "Name", width: 256, cell: (config) => <UserText text={config.name} /> },
         { title: "Value", cell: (config) => <UserText text={config.value} /> },
         { title: "Meaning", only: "wide", cell: (config) => meaningOf(config.name, config.value) },
-        { title: "Note", only: "wide",
-          cell: (config) => <span className="muted">{config.is_default ? "default" : config.has_effect ? "set" : "stored, without effect"}</span> },
+        { title: "Source", only: "wide",
+          cell: (config) => <span className="muted">{config.has_effect ? SOURCES[config.source] : "stored, without effect"}</span> },
         { title: "", width: 64, cell: (config) => (
           <Action label="Edit" className="plain" lacks={!allowed.alter_configs && "alter_configs topic"}
             dialog={(close) => <AlterConfig topic={topic.name} config={config} close={close} />} />

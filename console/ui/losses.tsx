@@ -1,0 +1,47 @@
+// What a change would delete, as its dry run tells.
+import { useEffect, useState } from "react";
+import { Call, send } from "../api/client";
+import type { DeletionPreview } from "../api/types";
+import { counted, whole } from "./format";
+import { Failure, UserText } from "./text";
+
+const TYPING_MS = 250;
+
+export const dryRun = (call: Call): Promise<DeletionPreview> =>
+  send<DeletionPreview>({ ...call, url: `${call.url}${call.url.includes("?") ? "&" : "?"}dry_run=true` });
+
+export const deletesRecords = ({ topics, unlisted_topics }: DeletionPreview): boolean => topics.length + unlisted_topics > 0;
+
+export function Losses({ preview }: { preview: DeletionPreview }) {
+  if (!deletesRecords(preview)) return <p role="status">This deletes none of the present records.</p>;
+  return (
+    <div role="status">
+      {preview.topics.map(({ name, records, of_records, groups, begins_compaction, uncounted_partitions }) => (
+        <div key={name}>
+          {records > 0 && <p className="warning"><UserText text={name} />: up to {whole(records)} of {counted(of_records, "record")} are deleted.</p>}
+          {groups.map((group) => <p key={group.name}>The group <UserText text={group.name} /> has not read {whole(group.unread)} of them.</p>)}
+          {begins_compaction && <p className="warning">Compaction deletes all but the newest record of each key.</p>}
+          {uncounted_partitions > 0 && <p className="warning">{counted(uncounted_partitions, "partition")} could not be counted.</p>}
+        </div>
+      ))}
+      {preview.unlisted_topics > 0 && <p className="warning">Records are deleted in {counted(preview.unlisted_topics, "topic")} that you may not describe.</p>}
+      {!preview.has_bucket && <p>The cluster has no backup, so this cannot be undone.</p>}
+    </div>
+  );
+}
+
+/** For a call without a body. It is counted anew when the user has changed it. */
+export function CountedLosses({ call: { method, url } }: { call: Call }) {
+  const [known, setKnown] = useState<{ url: string; preview?: DeletionPreview; error?: Error }>();
+  useEffect(() => {
+    let isWanted = true;
+    const ask = () => dryRun({ method, url }).then((preview) => ({ preview }), (error: Error) => ({ error }));
+    const timer = setTimeout(() => ask().then((answer) => isWanted && setKnown({ url, ...answer })), TYPING_MS);
+    return () => {
+      isWanted = false;
+      clearTimeout(timer);
+    };
+  }, [method, url]);
+  if (known?.url !== url) return <p role="status">Counting…</p>;
+  return known.preview ? <Losses preview={known.preview} /> : <Failure error={known.error} />;
+}
