@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
+#include <utility>
 
 #include "backup/format/upload_index.h"
 
@@ -17,47 +19,58 @@ Error with_way_out(const Error& damage, std::int64_t at_ms, const CheckpointName
                                    time_text(at_ms), damage.detail, time_text(earlier.time_ms))};
 }
 
-io::Flow<Status> check_readable(object_store::Bucket& bucket, const Catalog& catalog, CheckpointName name) {
-  const auto checkpoint = co_await read_checkpoint(bucket, name);
-  if (checkpoint) co_return Status();
-  const auto earlier = choose_checkpoint(catalog, {name.time_ms - 1, name.timeline});
-  if (!earlier || !is_damage(checkpoint.error())) co_return fail(checkpoint.error());
-  co_return fail(with_way_out(checkpoint.error(), name.time_ms, *earlier));
+io::Flow<Result<ChosenCheckpoint>> read_one(object_store::Bucket& bucket, CheckpointName name) {
+  WALRUS_CO_ASSIGN(auto content, co_await read_checkpoint(bucket, name));
+  co_return ChosenCheckpoint{name, std::move(content)};
 }
 
-}  // namespace
+io::Flow<Result<ChosenCheckpoint>> read_named(object_store::Bucket& bucket, const Catalog& catalog, Choice choice) {
+  WALRUS_CO_ASSIGN(const CheckpointName name, choose_checkpoint(catalog, choice));
+  auto chosen = co_await read_one(bucket, name);
+  if (chosen || !is_damage(chosen.error())) co_return chosen;
+  const auto earlier = choose_checkpoint(catalog, {name.time_ms - 1, name.timeline});
+  co_return fail(earlier ? with_way_out(chosen.error(), name.time_ms, *earlier) : chosen.error());
+}
 
-io::Flow<Result<Choice>> resolve_recovery_point(object_store::Bucket& bucket, const Catalog& catalog, Choice choice) {
-  if (const auto named = checkpoints_named(catalog, choice); !named.empty()) {
-    if (named.size() == 1) WALRUS_CO_TRY(co_await check_readable(bucket, catalog, named.front()));
-    co_return choice;
-  }
+/// The checkpoint of an earlier version that has begun at `choice.at_ms`, if there is one.
+io::Flow<Result<std::optional<ChosenCheckpoint>>> read_begun_at(object_store::Bucket& bucket, const Catalog& catalog,
+                                                                Choice choice) {
   Status all_read;
   for (const auto& [timeline, listing] : catalog) {
     if (choice.timeline != 0 && timeline != choice.timeline) continue;
     const auto next = std::ranges::find_if(listing.checkpoints,
                                            [&](const CheckpointName& name) { return name.time_ms > choice.at_ms; });
     if (next == listing.checkpoints.end()) continue;
-    const auto checkpoint = co_await read_checkpoint(bucket, *next);
-    if (checkpoint && checkpoint->began_ms() == choice.at_ms) co_return Choice{next->time_ms, timeline};
-    if (checkpoint) continue;
-    if (!is_damage(checkpoint.error())) co_return fail(checkpoint.error());
+    auto chosen = co_await read_one(bucket, *next);
+    if (chosen && chosen->content.began_ms() == choice.at_ms) co_return *std::move(chosen);
+    if (chosen) continue;
+    if (!is_damage(chosen.error())) co_return fail(chosen.error());
     if (const auto earlier = choose_checkpoint(catalog, choice)) {
-      all_read = fail(with_way_out(checkpoint.error(), choice.at_ms, *earlier));
+      all_read = fail(with_way_out(chosen.error(), choice.at_ms, *earlier));
     }
   }
   WALRUS_CO_TRY(all_read);
+  co_return std::nullopt;
+}
+
+}  // namespace
+
+io::Flow<Result<ChosenCheckpoint>> read_chosen_checkpoint(object_store::Bucket& bucket, const Catalog& catalog,
+                                                          Choice choice) {
+  if (!checkpoints_named(catalog, choice).empty()) co_return co_await read_named(bucket, catalog, choice);
+  WALRUS_CO_ASSIGN(auto begun_then, co_await read_begun_at(bucket, catalog, choice));
+  if (begun_then) co_return *std::move(begun_then);
+  WALRUS_CO_ASSIGN(const CheckpointName name, choose_checkpoint(catalog, choice));
+  WALRUS_CO_ASSIGN(ChosenCheckpoint last, co_await read_one(bucket, name));
   // A checkpoint has the trims and deletions that happened while it was taken.
-  const auto begun = choose_checkpoint(catalog, choice);
-  if (!begun || choice.at_ms == INT64_MAX) co_return choice;
-  WALRUS_CO_ASSIGN(const auto checkpoint, co_await read_checkpoint(bucket, *begun));
-  if (checkpoint.finished_ms() <= choice.at_ms) co_return choice;
-  const Choice earlier{begun->time_ms - 1, choice.timeline};
-  if (choose_checkpoint(catalog, earlier)) co_return earlier;
-  co_return fail(ErrorCode::kNotFound,
-                 fmt::format("no checkpoint had finished by then. To restore the one that was being "
-                             "taken, give --at {}",
-                             time_text(begun->time_ms)));
+  if (last.content.finished_ms() <= choice.at_ms) co_return last;
+  if (const auto earlier = choose_checkpoint(catalog, {name.time_ms - 1, choice.timeline})) {
+    co_return co_await read_one(bucket, *earlier);
+  }
+  co_return fail(
+      ErrorCode::kNotFound,
+      fmt::format("no checkpoint had finished by then. To restore the one that was being taken, give --at {}",
+                  time_text(name.time_ms)));
 }
 
 }  // namespace walrus::backup

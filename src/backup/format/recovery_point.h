@@ -1,13 +1,19 @@
-// A checkpoint has two times. Its name has the time at which it finished, and choose_checkpoint() goes by that. Its
-// recovery point, which operators see in `status` and `bucket checkpoint`, is the time at which it began.
+// Finds the checkpoint that a time stands for. A checkpoint is named after its recovery point, the time at which it
+// began. Those of earlier versions are named after the time at which they finished, and can be chosen by either.
 #pragma once
 
 #include "backup/format/choice.h"
 
 namespace walrus::backup {
 
-/// If `choice.at_ms` is exactly the recovery point of a checkpoint, replaces it by the time at which that checkpoint
-/// finished. Reads at most one checkpoint of each timeline, and fails if a damaged one may be meant.
-io::Flow<Result<Choice>> resolve_recovery_point(object_store::Bucket& bucket, const Catalog& catalog, Choice choice);
+struct ChosenCheckpoint {
+  CheckpointName name;
+  metadata::StoredCheckpoint content;
+};
+
+/// The checkpoint that has `choice.at_ms` as its name or recovery point; else the last one that had finished by then.
+/// Fails if a damaged one may be meant.
+io::Flow<Result<ChosenCheckpoint>> read_chosen_checkpoint(object_store::Bucket& bucket, const Catalog& catalog,
+                                                          Choice choice);
 
 }  // namespace walrus::backup

@@ -43,10 +43,10 @@ Result<metadata::Snapshot> restored_cluster(const metadata::StoredCheckpoint& ch
 
 io::Flow<Result<Restored>> restore_cluster(object_store::Bucket& bucket, RestoreOptions options) {
   WALRUS_CO_ASSIGN(const Catalog catalog, co_await read_histories(bucket));
-  WALRUS_CO_ASSIGN(const Choice choice, co_await resolve_recovery_point(bucket, catalog, options.choice));
+  WALRUS_CO_ASSIGN(const ChosenCheckpoint chosen, co_await read_chosen_checkpoint(bucket, catalog, options.choice));
+  const metadata::StoredCheckpoint& checkpoint = chosen.content;
   Restored restored;
-  WALRUS_CO_ASSIGN(restored.name, choose_checkpoint(catalog, choice));
-  WALRUS_CO_ASSIGN(const auto checkpoint, co_await read_checkpoint(bucket, restored.name));
+  restored.name = chosen.name;
   WALRUS_CO_ASSIGN(restored.state, restored_cluster(checkpoint, options));
   restored.recovery_point_ms = checkpoint.began_ms();
   std::set<std::uint64_t> behind;

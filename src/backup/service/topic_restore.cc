@@ -43,19 +43,23 @@ struct Found {
   bool has_unfinished_abort = false;
 };
 
+Result<Found> topic_in(const Context& context, const metadata::StoredCheckpoint& checkpoint, metadata::Version version,
+                       const std::string& topic) {
+  WALRUS_ASSIGN(Snapshot all, restored_state(checkpoint, context.loop.wall_ms()));
+  Found found{.content = only_topic(std::move(all), topic), .checkpoint = version};
+  found.has_unfinished_abort = has_unfinished_abort(checkpoint.state(), found.content);
+  return found;
+}
+
 io::Flow<Result<Found>> read_topic(const Context& context, CheckpointName name, std::string topic) {
   WALRUS_CO_ASSIGN(const auto checkpoint, co_await read_checkpoint(context.bucket, name));
-  WALRUS_CO_ASSIGN(Snapshot all, restored_state(checkpoint, context.loop.wall_ms()));
-  Found found{.content = only_topic(std::move(all), topic), .checkpoint = name.version};
-  found.has_unfinished_abort = has_unfinished_abort(checkpoint.state(), found.content);
-  co_return found;
+  co_return topic_in(context, checkpoint, name.version, topic);
 }
 
 io::Flow<Result<Found>> find_at(const Context& context, const Catalog& catalog, const TopicRestore& request) {
-  WALRUS_CO_ASSIGN(const Choice choice,
-                   co_await resolve_recovery_point(context.bucket, catalog, {.at_ms = request.at_ms}));
-  WALRUS_CO_ASSIGN(const CheckpointName name, choose_checkpoint(catalog, choice));
-  co_return co_await read_topic(context, name, request.topic);
+  WALRUS_CO_ASSIGN(const ChosenCheckpoint chosen,
+                   co_await read_chosen_checkpoint(context.bucket, catalog, {.at_ms = request.at_ms}));
+  co_return topic_in(context, chosen.content, chosen.name.version, request.topic);
 }
 
 /// `existing` is the topic that has the name now, or null.
