@@ -23,7 +23,7 @@ class Message;
 namespace walrus::metadata {
 
 /// The highest level that this program supports.
-inline constexpr std::uint32_t kKnownLevel = 14;
+inline constexpr std::uint32_t kKnownLevel = 15;
 
 /// What the levels add. The value of a feature is the first level that has it. View::has() asks for one.
 enum class Feature : std::uint8_t {
@@ -78,6 +78,7 @@ enum class Feature : std::uint8_t {
   kOneGroupName = 14,     ///< a consumer group takes over the cursor of its name; the shared cursor's use is stored
   kSavedDeletions = 14,   ///< the deletion of a topic can wait for a checkpoint (ADR 83)
   kBacklogAges = 14,      ///< mirrored partitions remember which records their source had at first
+  kKeptRetention = 15,    ///< a migrated topic's default at creation is no shorter than a retention that it has not set
 };
 
 constexpr std::uint32_t level_of(Feature feature) { return static_cast<std::uint32_t>(feature); }

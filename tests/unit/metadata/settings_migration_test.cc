@@ -120,6 +120,29 @@ TEST(SettingsMigration, ChangesNoValueOfAnyLevel) {
   }
 }
 
+TEST(SettingsMigration, ADefaultThatCameWithTheUpgradeDoesNotShortenAnOlderTopic) {
+  testing_fakes::FakeMetadata cluster;
+  cluster.add_node(NodeId(1));
+  cluster.raise_level();
+  Command create;
+  create.mutable_create_topic()->set_name("t");
+  create.mutable_create_topic()->mutable_settings()->set_retention_ms(7'000);
+  ASSERT_TRUE(cluster.apply(create).status);
+  Command migrate;
+  migrate.mutable_migrate_topic_settings()->mutable_node_defaults()->set_retention_ms(1'000);
+  migrate.mutable_migrate_topic_settings()->mutable_node_defaults()->set_retention_bytes(1'000);
+  ASSERT_TRUE(cluster.apply(migrate).status);
+
+  const TopicPtr topic = cluster.view()->find_topic("t");
+  Command remove_configs;
+  remove_configs.mutable_set_topic_options()->set_topic_id(topic->id.value());
+  remove_configs.mutable_set_topic_options()->set_expected_version(topic->options_version);
+  remove_configs.mutable_set_topic_options()->mutable_configs();
+  ASSERT_TRUE(cluster.apply(remove_configs).status);
+  EXPECT_TRUE(cluster.view()->find_topic("t")->configs.empty());
+  EXPECT_EQ(cluster.view()->find_topic("t")->options, TopicOptions{.retention_ms = 7'000});
+}
+
 TEST(SettingsMigration, ChangesNoValueOfTheFirstRelease) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     ClusterState state;

@@ -73,6 +73,18 @@ struct DefaultsChange {
   }
 };
 
+/// A retention without a config may be the default of an earlier start of the node. Today's default must not shorten it
+/// when a tool replaces all configs.
+void keep_longer_retention(const TopicInfo& old, TopicOptions& at_creation) {
+  const TopicConfigs set = with_defaults(old.configs, old.inherited);
+  const auto keep = [&](const char* name, std::uint64_t TopicOptions::* limit) {
+    if (set.contains(name) || old.effective.compact_only || at_creation.*limit == 0) return;
+    if (old.options.*limit == 0 || old.options.*limit > at_creation.*limit) at_creation.*limit = old.options.*limit;
+  };
+  keep("retention.ms", &TopicOptions::retention_ms);
+  keep("retention.bytes", &TopicOptions::retention_bytes);
+}
+
 std::vector<TopicPtr> all_topics(const View& view) {
   std::vector<TopicPtr> topics;
   for (const auto& [name, partition] : view.partitions()) {
@@ -110,7 +122,9 @@ Status migrate_topic_settings(Draft& draft, const MigrateTopicSettings& command)
   WALRUS_TRY(apply_settings(command.node_defaults(), node_defaults));
   for (const TopicPtr& old : all_topics(draft)) {
     if (old->at_creation) continue;
-    replace_topic(draft, std::make_shared<const TopicInfo>(with_chosen_settings(*old, node_defaults)), old->partitions);
+    const auto topic = std::make_shared<TopicInfo>(with_chosen_settings(*old, node_defaults));
+    if (draft.has(Feature::kKeptRetention)) keep_longer_retention(*old, *topic->at_creation);
+    replace_topic(draft, topic, old->partitions);
   }
   return {};
 }
