@@ -133,11 +133,11 @@ std::optional<Watermarks> LeaderClient::local_watermarks(const metadata::Partiti
   return (*leader)->reads().watermarks();
 }
 
-std::optional<Offset> LeaderClient::local_end(const metadata::PartitionInfo& partition) {
+std::optional<LeaderClient::Ends> LeaderClient::local_ends(const metadata::PartitionInfo& partition) {
   if (!local(partition)) return std::nullopt;
   const auto leader = leaders_.find(partition);
   if (!leader || (*leader)->missing_records()) return std::nullopt;
-  return (*leader)->reads().watermarks().high;
+  return Ends{.committed = (*leader)->reads().watermarks().high, .appended = (*leader)->appended_end()};
 }
 
 void LeaderClient::append(const metadata::PartitionInfo& partition, const std::shared_ptr<std::string>& batch,

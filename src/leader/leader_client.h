@@ -41,9 +41,13 @@ class LeaderClient {
   /// result: a leader that was replaced a moment ago may have lower watermarks than its successor.
   std::optional<Watermarks> local_watermarks(const metadata::PartitionInfo& partition, Isolation isolation);
 
-  /// The high watermark, not confirmed by a quorum. Nothing unless this node leads the partition. Also nothing if
-  /// records are missing, since the partition then ends later.
-  std::optional<Offset> local_end(const metadata::PartitionInfo& partition);
+  struct Ends {
+    Offset committed;
+    Offset appended;
+  };
+  /// Not confirmed by a quorum. Nothing unless this node leads the partition. Also nothing if records are missing,
+  /// since the partition then ends later.
+  std::optional<Ends> local_ends(const metadata::PartitionInfo& partition);
 
   /// Sends a finished batch; see PartitionLeader::append. After kNotLeader or kUnavailable `batch` is unchanged and can
   /// be sent again. A leader on this node takes ownership of the bytes of a batch that it accepts. `done` may run

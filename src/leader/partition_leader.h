@@ -63,6 +63,7 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
 
   const std::string& name() const { return name_; }
   Offset high_watermark() const { return leader_.high_watermark(); }
+  Offset appended_end() const { return leader_.end(); }
   std::uint64_t segment_bytes() const { return segment_.bytes(); }
   /// The error of appends, if records are missing here.
   const std::optional<Error>& missing_records() const { return missing_records_; }

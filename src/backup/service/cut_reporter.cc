@@ -29,6 +29,7 @@ void CutReporter::take_cuts(const metadata::View& before, const metadata::View& 
   const metadata::Version checkpoint = next.backup().state.in_flight();
   const NodeId self = context_.options.self;
   metadata::Cuts cuts;
+  metadata::Cuts uncommitted;
   for (const metadata::PartitionPtr& partition : all_partitions(next)) {
     if (!shard_.owns(partition->name)) continue;
     const metadata::SegmentInfo& last = partition->last();
@@ -37,16 +38,35 @@ void CutReporter::take_cuts(const metadata::View& before, const metadata::View& 
       // The segment opened after `before`, so its leader learns only now that it leads.
       if (last.leader == self) cuts[{partition->id, last.epoch}] = std::max(last.base, last.transferred_end);
     } else if (led && before.original(led->last(), self)) {
-      const std::optional<Offset> end = shard_.leader.local_end(*led);
-      if (end) cuts[{led->id, led->last().epoch}] = std::max(*end, led->last().transferred_end);
+      const auto ends = shard_.leader.local_ends(*led);
+      if (!ends) continue;
+      const Offset end = partition->topic->deleted_at != 0 ? ends->appended : ends->committed;
+      (end > ends->committed ? uncommitted : cuts)[{led->id, led->last().epoch}] =
+          std::max(end, led->last().transferred_end);
     }
   }
   report_.cancel();
-  report_.start(report(checkpoint, std::move(cuts)));
+  report_.start(report(checkpoint, std::move(cuts), std::move(uncommitted)));
 }
 
-io::Flow<> CutReporter::report(metadata::Version checkpoint, metadata::Cuts cuts) {
+bool CutReporter::is_settled(const metadata::Cuts::value_type& cut) const {
+  const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(cut.first.first);
+  if (!partition || partition->last().opened() > cut.first.second) return true;  // a cut ends with its sealed segment
+  const auto ends = shard_.leader.local_ends(*partition);
+  return ends && ends->committed >= cut.second;
+}
+
+io::Flow<> CutReporter::report(metadata::Version checkpoint, metadata::Cuts cuts, metadata::Cuts uncommitted) {
   co_await io::delay(context_.loop, io::Duration(0));
+  co_await propose(checkpoint, std::move(cuts));
+  while (!std::ranges::all_of(uncommitted, [&](const auto& cut) { return is_settled(cut); })) {
+    co_await io::delay(context_.loop, kCutRetryDelay);
+    if (context_.metadata.view()->backup().state.in_flight() != checkpoint) co_return;
+  }
+  co_await propose(checkpoint, std::move(uncommitted));
+}
+
+io::Flow<> CutReporter::propose(metadata::Version checkpoint, metadata::Cuts cuts) {
   for (auto next = cuts.begin(); next != cuts.end();) {
     metadata::ChangeBackup change;
     change.mutable_cuts()->set_checkpoint(checkpoint);
