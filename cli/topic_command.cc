@@ -164,8 +164,10 @@ ExitStatus restore(client::Connection& connection, const TopicCommandOptions& op
   const std::string at = options.at.empty() ? "" : fmt::format(" at={}", *at_ms);
   const std::string as = options.new_name.empty() ? "" : " as=" + options.new_name;
   const auto reply = ask(connection, "RESTORE " + options.topic + at + as, kBucketTime);
-  return reply ? print_text("restored as of " + *reply + "\n")
-               : report(reply.error(), RequestKind::kOther, options.topic);
+  if (!reply) return report(reply.error(), RequestKind::kOther, options.topic);
+  if (*reply == "cancelled")
+    return print_text("The deletion had not finished, and is cancelled. No record was deleted.\n");
+  return print_text("restored as of " + *reply + "\n");
 }
 
 ExitStatus trim(client::Connection& connection, const TopicCommandOptions& options) {
@@ -224,7 +226,7 @@ std::string topic_description(const std::string& json) {
                         cell(topic.value("partition_leaders", Json())));
   }
   if (topic.contains("being_deleted")) {
-    text += "  It takes no more writes, and is deleted when the bucket has its records.\n";
+    text += "  It takes no more writes, and is deleted when the bucket has its records. topic restore cancels that.\n";
   }
   text += '\n';
   std::vector<TableRow> rows{{"SEGMENT", "STATE", "FROM", "TO", "LEADER", "REPLICAS", "EPOCH", "BYTES"}};

@@ -144,18 +144,23 @@ Result<Command> plan_alteration(const View& view, const std::string& name, const
   return change.configs && is_same ? Command() : command;
 }
 
-/// Waits until the topic may go, or is gone.
-io::Flow<Status> await_backup(const Call& call, PartitionId id, io::Loop& loop) {
+/// Waits until the topic may go, or is gone. Gives the command that deletes it.
+io::Flow<Result<Command>> await_backup(const Call& call, PartitionId id, io::Loop& loop) {
   for (const io::TimePoint until = loop.now() + kCheckpointWait;; co_await io::delay(loop, kCheckpointPoll)) {
     const metadata::ViewPtr view = call.metadata.view();
     const metadata::TopicPtr topic = view->find_topic(id);
-    if (!topic || !metadata::deletion_awaits_checkpoint(*view, *topic)) co_return Status();
+    if (!topic) co_return Command();
+    if (topic->deleted_at == 0) co_return fail(ErrorCode::kConflict, "the deletion was cancelled");
+    if (!metadata::deletion_awaits_checkpoint(*view, *topic)) {
+      co_return metadata::completed_deletion(*view, id, topic->deleted_at);
+    }
     if (loop.now() < until) continue;
     const std::string error = metadata::bucket_error(*view);
-    co_return fail(ErrorCode::kOutcomeUnknown,
-                   fmt::format("{} takes no more writes, and is deleted as soon as the bucket has its records ({}). "
-                               "walrus-cli topic delete --no-backup does not wait for that",
-                               topic->name, error.empty() ? "the checkpoint is not complete yet" : error));
+    co_return fail(
+        ErrorCode::kOutcomeUnknown,
+        fmt::format("{} takes no more writes, and is deleted as soon as the bucket has its records ({}). "
+                    "walrus-cli topic delete --no-backup does not wait for that, and topic restore cancels it",
+                    topic->name, error.empty() ? "the checkpoint is not complete yet" : error));
   }
 }
 
@@ -282,14 +287,14 @@ io::Flow<Status> delete_topic(Call call, TopicDeletion deletion, io::Loop& loop)
   command.mutable_delete_topic()->set_topic_id(id.value());
   const metadata::TopicPtr topic = view->find_topic(id);
   if (topic && !deletion.skips_backup && !call.validate_only && metadata::deletion_awaits_checkpoint(*view, *topic)) {
-    Command closing = command;
-    closing.mutable_delete_topic()->set_after_checkpoint(true);
-    Status saved = co_await propose(call, fixed_plan(std::move(closing)));
-    if (saved) saved = co_await await_backup(call, id, loop);
-    if (!saved) co_return call.audited(saved);
+    command.mutable_delete_topic()->set_after_checkpoint(true);
+    if (const Status closed = co_await propose(call, fixed_plan(command)); !closed) co_return call.audited(closed);
+    Result<Command> last = co_await await_backup(call, id, loop);
+    if (!last) co_return call.audited(Status(fail(last.error())));
+    command = *std::move(last);
   }
   const Status deleted = co_await propose(call, fixed_plan(std::move(command)));
-  if (deleted && topic && !call.validate_only) log::info("topic {}: deleted, with all its records", topic->name);
+  if (deleted && topic && !call.validate_only) log::info("{}", metadata::deletion_text(topic->name));
   co_return call.audited(deleted);
 }
 

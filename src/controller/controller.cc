@@ -23,6 +23,7 @@
 #include "metadata/scan.h"
 #include "metadata/state/backup/backup.h"
 #include "metadata/state/backup/backup_claims.h"
+#include "metadata/state/backup/saved_deletions.h"
 #include "metadata/state/partitions/topic_settings.h"
 #include "peer.pb.h"
 
@@ -295,7 +296,7 @@ io::Flow<> Controller::retain(metadata::ViewPtr view) {
       if (now && now->topic == partition.topic) propose(*trim, trim_text(partition, trim->trim_topic()));
     }
     if (auto deletion = plan_deletion(*view, partition)) {
-      propose(*std::move(deletion), fmt::format("topic {}: deleted, with all its records", partition.name));
+      propose(*std::move(deletion), metadata::deletion_text(partition.name));
     }
     needs_checkpoint = needs_checkpoint || needs_checkpoint_request(*view, partition, time_.passed());
     if (!cleaning_paused_ && !cleaning_awaits_checkpoint(*view, *partition.topic)) cleaning.add(partition);

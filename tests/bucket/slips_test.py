@@ -57,6 +57,17 @@ class Slips(DirectoryCase):
         self.cli(self.server, "topic", "restore", "t", "--as", "old")
         self.assertEqual(Client([self.server]).values("old"), list(range(20)))
 
+    def test_a_waiting_deletion_is_cancelled_without_the_bucket(self):
+        node, away = self.server, self.bucket.with_name("away")
+        self.bucket.rename(away)
+        self.assertIn("topic restore cancels it", self.try_cli(node, "topic", "delete", "t", "--yes").stderr)
+        self.assertIn("walrus-cli topic restore t", self.try_cli(node, "put", "t", "late").stderr)
+        self.assertIn("is cancelled", self.cli(node, "topic", "restore", "t"))
+        put(node, "t", [20])
+        away.rename(self.bucket)
+        slowly(lambda: self.try_cli(node, "bucket", "checkpoint").returncode == 0, "the bucket is back")
+        self.assertEqual(Client([node]).values("t"), list(range(21)))
+
     def test_a_deletion_waits_for_a_bucket_that_is_out_of_reach(self):
         node, away = self.server, self.bucket.with_name("away")
         self.cli(node, "topic", "create", "other")

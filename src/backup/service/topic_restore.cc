@@ -95,7 +95,8 @@ io::Flow<Result<Found>> close_gap(const Context& context, std::span<const Checkp
 }
 
 Status check_restorable(const metadata::View& view, const metadata::TopicInfo& topic) {
-  if (topic.deleted_at != 0) return fail(ErrorCode::kRefused, "it is being deleted: restore it when it is gone");
+  if (topic.deleted_at != 0)
+    return fail(ErrorCode::kRefused, "it is being deleted: first cancel that, by a restore without --at");
   const metadata::MirrorPtr mirror = metadata::find_mirror(view, topic.mirror);
   if (!mirror || mirror->config.keeps_deleted()) return {};
   return fail(ErrorCode::kRefused, fmt::format("mirror {} would delete the records again, as its source has: restore "
@@ -103,11 +104,24 @@ Status check_restorable(const metadata::View& view, const metadata::TopicInfo& t
                                                topic.mirror));
 }
 
+io::Flow<Result<std::string>> cancel_deletion(const Context& context, metadata::TopicPtr topic) {
+  metadata::Command command;
+  command.mutable_delete_topic()->set_topic_id(topic->id.value());
+  command.mutable_delete_topic()->set_cancel(true);
+  const auto cancelled = co_await metadata::await_proposal(context.metadata, std::move(command));
+  if (cancelled) co_return "cancelled";
+  if (cancelled.error().code != ErrorCode::kTopicNotFound) co_return fail(cancelled.error());
+  co_return fail(ErrorCode::kConflict, "its deletion has finished just now: try again");
+}
+
 }  // namespace
 
 io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore request) {
   WALRUS_CO_TRY(co_await context.barrier());
   const metadata::ViewPtr view = context.metadata.view();
+  const metadata::TopicPtr existing = request.new_name.empty() ? view->find_topic(request.topic) : nullptr;
+  if (existing && existing->deleted_at != 0 && request.at_ms == 0)
+    co_return co_await cancel_deletion(context, existing);
   const metadata::BackupState& state = view->backup().state;
   if (state.location() != context.options.location) {
     co_return fail(ErrorCode::kRefused, "the cluster does not use this node's bucket");
@@ -126,7 +140,6 @@ io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore
   topic.set_timeline(name.timeline);
   topic.set_checkpoint(name.version);
   topic.set_name(request.new_name.empty() ? request.topic : request.new_name);
-  const metadata::TopicPtr existing = request.new_name.empty() ? view->find_topic(request.topic) : nullptr;
   topic.set_in_place(existing != nullptr);
   if (existing) {
     WALRUS_CO_TRY(check_restorable(*view, *existing));

@@ -1,6 +1,6 @@
 // Restores one topic from a checkpoint of the running cluster. If the topic still exists and no new name is given, the
 // segments that were trimmed come back in front of its own, with those that only later checkpoints have. Otherwise it
-// is created as it was, with its groups. No record is copied.
+// is created as it was, with its groups. No record is copied. A deletion that still waits for the bucket is cancelled.
 //
 // Failure: nothing has changed, unless it is kOutcomeUnknown. Loop thread only.
 #pragma once
@@ -17,7 +17,7 @@ struct TopicRestore {
   std::int64_t at_ms = 0;  ///< 0: the last deleted topic of that name, from its newest checkpoint
 };
 
-/// Gives the time of the checkpoint, as text.
+/// Gives the reply to RESTORE (docs/reference/text-protocol.md).
 io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore request);
 
 }  // namespace walrus::backup

@@ -122,9 +122,7 @@ std::optional<metadata::Command> plan_deletion(const metadata::View& view, const
   if (topic.deleted_at == 0 || partition.index != 0 || metadata::deletion_awaits_checkpoint(view, topic)) {
     return std::nullopt;
   }
-  metadata::Command command;
-  command.mutable_delete_topic()->set_topic_id(topic.id.value());
-  return command;
+  return metadata::completed_deletion(view, topic.id, topic.deleted_at);
 }
 
 std::optional<FutureSegment> find_future(const metadata::PartitionInfo& partition, std::int64_t now_ms) {

@@ -1,5 +1,7 @@
 #include "metadata/state/backup/saved_deletions.h"
 
+#include <fmt/core.h>
+
 #include <cstdint>
 
 #include "metadata/state/backup/backup.h"
@@ -34,6 +36,17 @@ bool deletion_awaits_checkpoint(const View& view, const TopicInfo& topic) {
     if (!is_available(view, *view.find_partition(topic, index))) return false;
   }
   return true;
+}
+
+Command completed_deletion(const View& view, PartitionId topic, Version deleted_at) {
+  Command command;
+  command.mutable_delete_topic()->set_topic_id(topic.value());
+  if (view.has(Feature::kCancelledDeletions)) command.mutable_delete_topic()->set_waiting_since(deleted_at);
+  return command;
+}
+
+std::string deletion_text(std::string_view topic) {
+  return fmt::format("topic {}: deleted, with all its records", topic);
 }
 
 }  // namespace walrus::metadata

@@ -2,6 +2,10 @@
 // that while a disk or the bucket is full. Pure; any thread.
 #pragma once
 
+#include <string>
+#include <string_view>
+
+#include "metadata.pb.h"
 #include "metadata/state/view.h"
 
 namespace walrus::metadata {
@@ -15,5 +19,9 @@ bool is_newer_than_checkpoint(const View& view, const PartitionInfo& partition, 
 /// The topic is not to be deleted before a checkpoint has all its records. A topic with an unavailable partition does
 /// not wait, since it keeps checkpoints from completing.
 bool deletion_awaits_checkpoint(const View& view, const TopicInfo& topic);
+/// Deletes the topic whose deletion has waited since `deleted_at`, unless that was cancelled.
+Command completed_deletion(const View& view, PartitionId topic, Version deleted_at);
+/// For the log.
+std::string deletion_text(std::string_view topic);
 
 }  // namespace walrus::metadata

@@ -256,12 +256,15 @@ void replace_topic(Draft& draft, const TopicPtr& topic, std::uint32_t count) {
 
 Status delete_topic(Draft& draft, Version index, const DeleteTopic& command) {
   WALRUS_ASSIGN(const TopicPtr topic, whole_topic(draft.find_partition(PartitionId(command.topic_id()))));
-  if (topic == nullptr) return {};
-  if (command.after_checkpoint()) {
-    const auto closed = std::make_shared<TopicInfo>(*topic);
-    if (closed->deleted_at == 0) closed->deleted_at = index;
-    replace_topic(draft, closed, closed->partitions);
-    draft.backup_for_writing().state.set_last_requested(index);
+  if (topic == nullptr) return command.cancel() ? fail(ErrorCode::kTopicNotFound) : Status();
+  if (command.waiting_since() != 0 && command.waiting_since() != topic->deleted_at) {
+    return fail(ErrorCode::kConflict, "the deletion was cancelled");
+  }
+  if (command.after_checkpoint() || command.cancel()) {
+    const auto changed = std::make_shared<TopicInfo>(*topic);
+    changed->deleted_at = command.cancel() ? 0 : topic->deleted_at != 0 ? topic->deleted_at : index;
+    replace_topic(draft, changed, changed->partitions);
+    if (!command.cancel()) draft.backup_for_writing().state.set_last_requested(index);
     return {};
   }
   remember_epochs(draft, *topic);
