@@ -280,6 +280,20 @@ TEST(SimulatedBucket, APartitionWithoutItsNodeDoesNotStopTheBackupOfOthers) {
   restored.expect_numbered("lone", 0, 3);
 }
 
+TEST(SimulatedBucket, APartitionWithoutItsNodeDoesNotHoldUpTheDeletionOfAnotherTopic) {
+  BucketSite site(9, 3, 60s);
+  site.order("REGISTER lone replicas=1");
+  site.order("REGISTER t");
+  site.fill("lone", 3);
+  site.await_checkpoint();
+  site.cluster.kill_process(leader_of(site.cluster, "lone"));
+  site.fill("t", 5);
+  site.order("DELETE t");
+  ASSERT_FALSE(site.kept_checkpoints().back().complete);
+  EXPECT_THAT(site.restore_topic("t", 0), ::testing::Not(::testing::HasSubstr("partial")));
+  site.expect_numbered("t", 0, 5);
+}
+
 }  // namespace
 
 }  // namespace walrus::sim

@@ -92,6 +92,15 @@ CheckpointProgress update_checkpoint(metadata::StoredCheckpoint& checkpoint, con
   return progress;
 }
 
+bool is_behind_in(const metadata::StoredCheckpoint& checkpoint, std::uint64_t topic) {
+  // A checkpoint's ranges are in the order of its partitions.
+  for (int i = 0; i < std::min(checkpoint.ranges_size(), checkpoint.state().topics_size()); ++i) {
+    const metadata::Snapshot::Topic& partition = checkpoint.state().topics(i);
+    if (checkpoint.ranges(i).behind() && (partition.id() == topic || partition.head() == topic)) return true;
+  }
+  return false;
+}
+
 std::expected<void, PartitionId> fall_back(metadata::StoredCheckpoint& checkpoint, const std::set<PartitionId>& torn,
                                            const metadata::StoredCheckpoint& last_complete) {
   using Range = metadata::StoredCheckpoint::Range;

@@ -1,6 +1,7 @@
 // Decides how much of the checkpoint in flight the bucket has. Pure.
 #pragma once
 
+#include <cstdint>
 #include <expected>
 #include <set>
 
@@ -20,6 +21,9 @@ struct CheckpointProgress {
 
 /// Sets the ranges and uploads of `checkpoint` from `now`. Its state is that of Backup::frozen.
 CheckpointProgress update_checkpoint(metadata::StoredCheckpoint& checkpoint, const metadata::View& now);
+
+/// The checkpoint lacks records of the topic with this id.
+bool is_behind_in(const metadata::StoredCheckpoint& checkpoint, std::uint64_t topic);
 
 /// Gives the `torn` partitions what `last_complete` had of them; no records if it is empty or lacks them. Fails with a
 /// torn partition in which a transaction has been committed or finished since, because the other partitions would show

@@ -5,10 +5,14 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "backup/format/catalog.h"
 #include "backup/service/checkpoint_plan.h"
 #include "backup/service/claim.h"
+#include "base/log.h"
+#include "metadata/state/backup/saved_deletions.h"
 #include "metadata/state/cluster_state.h"
 
 namespace walrus::backup {
@@ -73,6 +77,18 @@ io::Flow<Status> mend_torn(const Context& context, CheckpointPtr checkpoint, std
                   name_of(context, mended.error())));
 }
 
+using SavedDeletions = std::vector<std::pair<std::string, metadata::Command>>;
+
+/// The deletions that need not wait for the partitions of other topics. The controller waits for a complete checkpoint.
+SavedDeletions deletions_saved_by(const metadata::StoredCheckpoint& partial, const metadata::View& view) {
+  SavedDeletions saved;
+  for (const metadata::Snapshot::Topic& topic : partial.state().topics()) {
+    if (topic.deleted_at() == 0 || is_behind_in(partial, topic.id())) continue;
+    saved.emplace_back(topic.name(), metadata::completed_deletion(view, PartitionId(topic.id()), topic.deleted_at()));
+  }
+  return saved;
+}
+
 io::Flow<Status> complete_checkpoint(const Context& context, metadata::Version version, std::int64_t began_ms) {
   auto checkpoint = std::make_shared<metadata::StoredCheckpoint>();
   checkpoint->set_began_ms(began_ms);
@@ -90,10 +106,15 @@ io::Flow<Status> complete_checkpoint(const Context& context, metadata::Version v
                             .time_ms = began_ms,
                             .passed_ms = state.passed_ms(),
                             .complete = progress.behind == 0};
+  const SavedDeletions saved =
+      name.complete ? SavedDeletions() : deletions_saved_by(*checkpoint, *context.metadata.view());
   std::string bytes =
       co_await context.bucket.compute([last = std::move(checkpoint)] { return encode_checkpoint(*last); });
   WALRUS_CO_TRY(co_await context.bucket.put(name.key(), std::move(bytes)));
   if (name.complete) co_return Status();
+  for (const auto& [topic, deletion] : saved) {
+    if (co_await metadata::await_proposal(context.metadata, deletion)) log::info("{}", metadata::deletion_text(topic));
+  }
   co_return fail(ErrorCode::kTimedOut, fmt::format("it is partial: {} partitions are not uploaded yet, such as {}",
                                                    progress.behind, name_of(context, progress.example)));
 }

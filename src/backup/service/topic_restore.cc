@@ -14,6 +14,7 @@
 #include "backup/format/recovery_point.h"
 #include "backup/format/restored_state.h"
 #include "backup/format/upload_index.h"
+#include "backup/service/checkpoint_plan.h"
 #include "backup/service/topic_content.h"
 #include "base/limits.h"
 #include "metadata/state/mirrors/mirrors.h"
@@ -41,6 +42,7 @@ struct Found {
   Snapshot content;
   metadata::Version checkpoint = 0;
   bool has_unfinished_abort = false;
+  bool is_partial = false;
 };
 
 Result<Found> topic_in(const Context& context, const metadata::StoredCheckpoint& checkpoint, metadata::Version version,
@@ -48,6 +50,7 @@ Result<Found> topic_in(const Context& context, const metadata::StoredCheckpoint&
   WALRUS_ASSIGN(Snapshot all, restored_state(checkpoint, context.loop.wall_ms()));
   Found found{.content = only_topic(std::move(all), topic), .checkpoint = version};
   found.has_unfinished_abort = has_unfinished_abort(checkpoint.state(), found.content);
+  found.is_partial = !found.content.topics().empty() && is_behind_in(checkpoint, found.content.topics(0).id());
   return found;
 }
 
@@ -157,7 +160,7 @@ io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore
     if (!index) co_return fail(index.error().code, "the topic's records cannot be read: " + index.error().message());
   }
   WALRUS_CO_TRY(co_await propose_in_pieces(context, topic.SerializeAsString()));
-  co_return name.complete ? time : time + " partial";
+  co_return found.is_partial ? time + " partial" : time;
 }
 
 }  // namespace walrus::backup
