@@ -167,7 +167,15 @@ ExitStatus restore(client::Connection& connection, const TopicCommandOptions& op
   if (!reply) return report(reply.error(), RequestKind::kOther, options.topic);
   if (*reply == "cancelled")
     return print_text("The deletion had not finished, and is cancelled. No record was deleted.\n");
-  return print_text("restored as of " + *reply + "\n");
+  const std::size_t mark = reply->find(" beyond-retention");
+  const ExitStatus printed = print_text("restored as of " + reply->substr(0, mark) + "\n");
+  if (mark != std::string::npos) {
+    print_error(fmt::format(
+        "the retention of {0} is likely to delete the oldest restored records again. To keep them, raise it "
+        "with walrus-cli topic alter {0}, and restore once more",
+        options.new_name.empty() ? options.topic : options.new_name));
+  }
+  return printed;
 }
 
 ExitStatus trim(client::Connection& connection, const TopicCommandOptions& options) {

@@ -36,9 +36,11 @@ class Slips(DirectoryCase):
             self.assertEqual(self.state()["start_offset"], end - 10)
             self.checkpoint()
             slowly(lambda end=end: self.state()["start_offset"] == end, "they are deleted")
+        self.assertIn("delete the oldest restored records again", self.try_cli(node, "topic", "restore", "t", "--at", self.before).stderr)
+        slowly(lambda: self.state()["start_offset"] == 40, "they are deleted again")
         self.cli(node, "topic", "alter", "t", "retention.ms=604800000")
         put(node, "t", range(40, 45))
-        self.cli(node, "topic", "restore", "t", "--at", self.before)
+        self.assertEqual(self.try_cli(node, "topic", "restore", "t", "--at", self.before).stderr, "")
         self.assertEqual(Client([node]).values("t"), list(range(45)))
 
     def test_a_deleted_topic_comes_back_with_its_newest_records(self):

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <iterator>
 #include <set>
 #include <utility>
 
@@ -167,6 +168,29 @@ Status keep_trimmed(Snapshot& content, const metadata::View& view) {
     end_before(then, front.id.value());
   }
   return any ? Status() : needs_new_name("nothing was trimmed since the checkpoint");
+}
+
+bool is_beyond_retention(const Snapshot& content, const metadata::View& view, bool in_place, std::int64_t now_ms) {
+  return std::ranges::any_of(content.topics(), [&](const Snapshot::Topic& then) {
+    const auto oldest = std::ranges::find_if(then.segments(), [](const auto& one) { return one.end() > one.base(); });
+    if (oldest == then.segments().end()) return false;
+    std::uint64_t later_bytes = 0;
+    for (auto later = std::next(oldest); later != then.segments().end(); ++later) later_bytes += later->bytes();
+    std::uint64_t end = then.restored_end();
+    metadata::TopicOptions limits{.retention_ms = then.settings().retention_ms(),
+                                  .retention_bytes = then.settings().retention_bytes(),
+                                  .retention_records = then.settings().retention_records()};
+    if (const auto now = in_place ? view.find_partition(PartitionId(then.id())) : nullptr) {
+      for (const metadata::SegmentInfo& segment : now->segments) later_bytes += segment.bytes;
+      end = now->last().base.value();
+      limits = now->topic->options;
+    }
+    const bool is_too_old =
+        oldest->latest_ms() > 0 && std::cmp_greater(now_ms - oldest->latest_ms(), limits.retention_ms);
+    return (limits.retention_ms != 0 && is_too_old) ||
+           (limits.retention_bytes != 0 && later_bytes >= limits.retention_bytes) ||
+           (limits.retention_records != 0 && end - oldest->end() >= limits.retention_records);
+  });
 }
 
 }  // namespace walrus::backup

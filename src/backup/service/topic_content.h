@@ -1,6 +1,7 @@
 // The part of a checkpoint's state that the restore of one topic needs. Pure; any thread.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "base/result.h"
@@ -23,5 +24,9 @@ void continue_with(metadata::Snapshot& content, const metadata::Snapshot& later)
 
 /// Keeps only the segments that come before those of the view. kRefused if they cannot be put there.
 Status keep_trimmed(metadata::Snapshot& content, const metadata::View& view);
+
+/// Whether the oldest records of `content` seem to be beyond their topic's retention, by their sizes and timestamps.
+bool is_beyond_retention(const metadata::Snapshot& content, const metadata::View& view, bool in_place,
+                         std::int64_t now_ms);
 
 }  // namespace walrus::backup

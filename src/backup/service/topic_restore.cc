@@ -160,7 +160,8 @@ io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore
     if (!index) co_return fail(index.error().code, "the topic's records cannot be read: " + index.error().message());
   }
   WALRUS_CO_TRY(co_await propose_in_pieces(context, topic.SerializeAsString()));
-  co_return found.is_partial ? time + " partial" : time;
+  const bool is_due = is_beyond_retention(topic.content(), *view, topic.in_place(), context.loop.wall_ms());
+  co_return time + (found.is_partial ? " partial" : "") + (is_due ? " beyond-retention" : "");
 }
 
 }  // namespace walrus::backup
