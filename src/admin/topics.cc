@@ -49,6 +49,11 @@ Result<metadata::PartitionPtr> partition_named(const View& view, std::string_vie
 }
 
 Result<metadata::TopicPtr> topic_named(const View& view, std::string_view name) {
+  if (name.ends_with("#0") && !view.find_partition(name)) {
+    if (const metadata::TopicPtr topic = view.find_topic(name.substr(0, name.size() - 2))) {
+      return fail(ErrorCode::kRefused, fmt::format("{} is a partition of {}: name the topic", name, topic->name));
+    }
+  }
   WALRUS_ASSIGN(const metadata::PartitionPtr partition, partition_named(view, name));
   if (partition->index != 0) return fail(ErrorCode::kRefused, not_a_topic(*partition));
   return partition->topic;
