@@ -19,6 +19,7 @@ constexpr auto kIdleShareQueueTime = std::chrono::minutes(1);
 /// The offset to which the call moves or creates its group; 0 if it has none.
 Offset target_of(const GroupCall& call) {
   if (const auto* const share = call.as<verbs::Share>()) return share->offset;
+  if (const auto* const commit = call.as<verbs::Commit>()) return commit->offset;
   const auto* const seek = call.as<verbs::Seek>();
   return seek != nullptr ? seek->offset : Offset();
 }
