@@ -1,12 +1,19 @@
 #include "base/log.h"
 
+#include <fmt/chrono.h>
 #include <spdlog/sinks/basic_file_sink.h>
 #include <spdlog/sinks/dist_sink.h>
 #include <spdlog/sinks/stdout_color_sinks.h>
 #include <spdlog/spdlog.h>
 
 #include <atomic>
+#include <chrono>
+#include <deque>
 #include <memory>
+#include <mutex>
+#include <utility>
+
+#include "base/log_control.h"
 
 namespace walrus::log {
 namespace {
@@ -35,7 +42,31 @@ std::shared_ptr<spdlog::logger> make_logger(spdlog::sink_ptr sink) {
   return logger;
 }
 
+constexpr std::size_t kRecentLines = 1'000;
+constexpr std::size_t kMaxRecentLineBytes = 500;
+
 std::atomic<Level> current_level{Level::kInfo};
+std::atomic<bool> keeps_recent_lines = false;
+
+struct Control {
+  std::mutex mutex;
+  Level configured = Level::kInfo;
+  std::optional<Level> overridden;
+  std::deque<std::string> recent;
+};
+Control& control() {
+  static auto* const instance = new Control;  // never destroyed, as logger()
+  return *instance;
+}
+
+void keep_line(Level level, std::string_view message) {
+  std::string line = fmt::format("{:%FT%TZ} {} {}",
+                                 fmt::gmtime(std::chrono::system_clock::to_time_t(std::chrono::system_clock::now())),
+                                 name_of(level), message.substr(0, kMaxRecentLineBytes));
+  const std::scoped_lock lock(control().mutex);
+  control().recent.push_back(std::move(line));
+  if (control().recent.size() > kRecentLines) control().recent.pop_front();
+}
 
 std::shared_ptr<spdlog::logger>& logger() {
   // Never destroyed: a store that is closed at exit() may still write to it.
@@ -100,7 +131,8 @@ Result<Level> parse_level(std::string_view text) {
 }
 
 Status configure(Level level, const std::string& file) {
-  current_level = level;
+  set_level(level);
+  keeps_recent_lines = true;
   if (file.empty()) return {};
   log_file().path = file;
   WALRUS_TRY(open_again(log_file()));
@@ -118,8 +150,8 @@ Status configure_audit(const std::string& file) {
 void audit(std::string_view message) {
   if (audit_logger()) {
     audit_logger()->log(spdlog::level::info, message);
-  } else {
-    info("audit: {}", message);
+  } else if (configured_level() <= Level::kInfo) {
+    write(Level::kInfo, fmt::format("audit: {}", message));
   }
 }
 
@@ -131,13 +163,39 @@ Status reopen() {
 
 bool enabled(Level level) { return level >= current_level.load(std::memory_order_relaxed); }
 
-void set_level(Level level) { current_level = level; }
+void set_level(Level level) {
+  const std::scoped_lock lock(control().mutex);
+  control().configured = level;
+  current_level = control().overridden.value_or(level);
+}
+
+void override_level(std::optional<Level> level) {
+  const std::scoped_lock lock(control().mutex);
+  control().overridden = level;
+  current_level = level.value_or(control().configured);
+}
+
+Level configured_level() {
+  const std::scoped_lock lock(control().mutex);
+  return control().configured;
+}
+
+std::string_view name_of(Level level) {
+  constexpr std::string_view kNames[] = {"trace", "debug", "info", "warn", "error", "off"};
+  return kNames[std::to_underlying(level)];
+}
+
+std::vector<std::string> recent_lines() {
+  const std::scoped_lock lock(control().mutex);
+  return {control().recent.begin(), control().recent.end()};
+}
 
 void redirect(Sink sink) { redirection = new Redirection{std::move(sink), redirection}; }
 
 void write(Level level, std::string_view message) {
   if (const Redirection* to = redirection; to != nullptr && to->sink) return to->sink(level, message);
   logger()->log(to_spdlog(level), message);
+  if (level >= Level::kInfo && keeps_recent_lines) keep_line(level, message);
 }
 
 void flush() { logger()->flush(); }
