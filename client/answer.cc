@@ -56,7 +56,7 @@ Result<void> check_payload(std::string_view payload, std::size_t limit) {
   if (payload.empty()) return invalid_request("a record needs at least one byte");
   if (payload.size() <= limit) return {};
   return invalid_request("a record of " + std::to_string(payload.size()) + " bytes is too long: at most " +
-                         std::to_string(limit) + " fit a frame");
+                         std::to_string(limit) + " fit a request");
 }
 
 Error server_error(const Reply& reply) {
@@ -123,7 +123,10 @@ Result<Records> records_in(const Result<Reply>& reply, bool leased) {
                   .headers = {},
                   .tries = attempts,
                   .null_value = form->null_value};
-    for (const auto& header : form->headers) record.headers.emplace_back(header.name, header.value);
+    for (const auto& header : form->headers) {
+      if (header.null_value) record.null_headers.push_back(record.headers.size());
+      record.headers.emplace_back(header.name, header.value);
+    }
     records.push_back(std::move(record));
   }
   const bool has_gaps = !records.empty() && next > first + count && next == records.back().offset + 1;  // gaps=1

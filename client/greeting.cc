@@ -8,6 +8,7 @@
 #include <optional>
 #include <poll.h>
 #include <string>
+#include <utility>
 
 #include "base/limits.h"
 #include "protocol/frame.h"
@@ -33,6 +34,7 @@ std::optional<std::uint64_t> allowed_by(std::string_view json) {
 }
 
 Result<void> check_hello_reply(std::string_view reply, std::size_t max_frame_bytes) {
+  if (reply.starts_with("ERR wrong port")) return refuse(std::string(reply.substr(4)));
   if (reply.starts_with("ERR ")) return is_transient(reply.substr(4)) ? refuse(std::string(reply)) : Result<void>{};
   const auto allowed = allowed_by(reply);
   if (!allowed) return refuse("what came back is not an answer of a Walrus server");
@@ -89,7 +91,7 @@ Result<std::string> accepted(const Result<std::string>& reply) {
   if (*reply == "OK") return std::string();
   if (reply->starts_with("OK ")) return reply->substr(3);
   const std::string_view text = reply->starts_with("ERR ") ? std::string_view(*reply).substr(4) : *reply;
-  if (is_transient(text)) return refuse(std::string(text));
+  if (is_transient(text) || text.starts_with("wrong port")) return refuse(std::string(text));
   const bool older = text == "unknown command";
   return std::unexpected(
       Error{.kind = ErrorKind::kDenied, .text = older ? "this server has no users" : std::string(text)});
@@ -124,10 +126,14 @@ Result<void> greet(Stream& stream, const Options& options, std::string_view toke
   }
   const auto reply = round_trip(stream, fmt::format("HELLO max_frame={}", options.max_frame_bytes), deadline);
   if (!reply) return std::unexpected(reply.error());
-  if (auto checked = check_hello_reply(*reply, options.max_frame_bytes); !checked || !options.nulls) return checked;
-  // A separate request, since an older server refuses this option.
-  const auto nulls = round_trip(stream, "HELLO nulls=1", deadline);
-  return nulls ? Result<void>{} : std::unexpected(nulls.error());
+  if (auto checked = check_hello_reply(*reply, options.max_frame_bytes); !checked) return checked;
+  // Separate requests, since an older server refuses these options.
+  for (const auto& [wanted, request] : {std::pair(options.nulls || options.null_headers, "HELLO nulls=1"),
+                                        std::pair(options.null_headers, "HELLO null_headers=1")}) {
+    if (!wanted) continue;
+    if (const auto asked = round_trip(stream, request, deadline); !asked) return std::unexpected(asked.error());
+  }
+  return {};
 }
 
 }  // namespace walrus::client

@@ -45,6 +45,10 @@ Result<std::string> encode_record(std::string_view topic, const ProducerRecord& 
                         .null_value = record.null_value};
   if (record.timestamp_ms) form.position = {.offset = protocol::kNoOffset, .timestamp_ms = *record.timestamp_ms};
   for (const auto& [name, value] : record.headers) form.headers.push_back({.name = name, .value = value});
+  for (const std::size_t index : record.null_headers) {
+    if (index >= form.headers.size()) return invalid_request("null_headers has the index of no header");
+    form.headers[index] = {.name = form.headers[index].name, .value = {}, .null_value = true};
+  }
   if (record.headers.size() > limits::kMaxRecordHeaders) {
     return invalid_request(fmt::format("a record has at most {} headers", limits::kMaxRecordHeaders));
   }
@@ -52,7 +56,7 @@ Result<std::string> encode_record(std::string_view topic, const ProducerRecord& 
   const std::size_t bytes = protocol::record_bytes(form);
   std::string encoded;
   if (bytes > limit || !protocol::append_record(encoded, form)) {
-    return invalid_request(fmt::format("a record of {} bytes is too long: at most {} fit a frame", bytes, limit));
+    return invalid_request(fmt::format("a record of {} bytes is too long: at most {} fit a request", bytes, limit));
   }
   return encoded;
 }

@@ -35,9 +35,10 @@ struct ReadBounds {
   std::uint32_t records = limits::kMaxReadRecords;
   std::uint32_t bytes = limits::kReadBytes;
   Form form = Form::kRecords;
-  bool nulls = false;       ///< the client has asked to be told which values are null (HELLO)
-  bool compressed = false;  ///< FETCH form=batches codecs=all: batches that are compressed stay so
-  bool gaps = false;        ///< FETCH gaps=1: the reply goes on after offsets without a record
+  bool nulls = false;         ///< the client has asked to be told which values are null (HELLO)
+  bool null_headers = false;  ///< and which values of headers
+  bool compressed = false;    ///< FETCH form=batches codecs=all: batches that are compressed stay so
+  bool gaps = false;          ///< FETCH gaps=1: the reply goes on after offsets without a record
 
   friend auto operator<=>(const ReadBounds&, const ReadBounds&) = default;
 };

@@ -11,6 +11,7 @@ constexpr std::uint8_t kHasPosition = 1;
 constexpr std::uint8_t kHasKey = 2;
 constexpr std::uint8_t kHasHeaders = 4;
 constexpr std::uint8_t kNullValue = 8;
+constexpr std::string_view kNullSize = "\xff\xff\xff\xff";
 
 template <std::unsigned_integral T>
 bool take_number(std::string_view& from, T& value) {
@@ -34,7 +35,10 @@ bool take_headers(std::string_view& from, std::vector<RecordHeader>& headers) {
   if (!take_number(from, count) || count == 0) return false;  // each record has only one encoding
   for (; count > 0; --count) {
     RecordHeader& header = headers.emplace_back();
-    if (!take_sized<std::uint16_t>(from, header.name) || !take_sized<std::uint32_t>(from, header.value)) return false;
+    if (!take_sized<std::uint16_t>(from, header.name)) return false;
+    header.null_value = from.starts_with(kNullSize);
+    if (header.null_value) from.remove_prefix(kNullSize.size());
+    if (!header.null_value && !take_sized<std::uint32_t>(from, header.value)) return false;
   }
   return true;
 }
@@ -85,7 +89,7 @@ Status append_record(std::string& to, const Record& record) {
   for (const RecordHeader& header : record.headers) {
     append_little(to, static_cast<std::uint16_t>(header.name.size()));
     to.append(header.name);
-    append_little(to, static_cast<std::uint32_t>(header.value.size()));
+    append_little(to, header.null_value ? UINT32_MAX : static_cast<std::uint32_t>(header.value.size()));
     to.append(header.value);
   }
   to.append(record.value);

@@ -3,7 +3,7 @@
 //   [u32 size of the rest][u8 flags]
 //   flags & 1: [u64 offset][i64 timestamp, milliseconds since 1970]
 //   flags & 2: [u32 size][key]
-//   flags & 4: [u16 count], then for each header [u16 size][name][u32 size][value]
+//   flags & 4: [u16 count], then for each header [u16 size][name][u32 size][value]; the size 2^32 - 1: null
 //   flags & 8: the value is null
 //   the value: the remaining bytes; none of a null value
 //
@@ -26,6 +26,7 @@ namespace walrus::protocol {
 struct RecordHeader {
   std::string_view name;
   std::string_view value;
+  bool null_value = false;  ///< `value` is empty then
   friend bool operator==(const RecordHeader&, const RecordHeader&) = default;
 };
 

@@ -13,15 +13,15 @@ namespace walrus::text {
 namespace {
 
 /// Headers that do not fit the text form are left out, so that no record blocks a reader.
-protocol::Record record_of(const storage::RecordView& view, bool nulls) {
+protocol::Record record_of(const storage::RecordView& view, const protocol::ReadBounds& bounds) {
   protocol::Record record{.position = protocol::RecordPosition{view.offset, view.timestamp_ms},
                           .key = view.key,
                           .value = view.value,
-                          .null_value = nulls && view.null_value};
+                          .null_value = bounds.nulls && view.null_value};
   for (const storage::RecordHeader& header : storage::headers_of(view)) {
     const bool fits =
         header.key.size() <= protocol::kMaxHeaderNameBytes && record.headers.size() < protocol::kMaxHeaders;
-    if (fits) record.headers.push_back({.name = header.key, .value = header.value});
+    if (fits) record.headers.push_back({header.key, header.value, bounds.null_headers && header.null_value});
   }
   return record;
 }
@@ -44,7 +44,7 @@ Result<Added> add_records(const ReadSpan& span, const storage::Batches& batches,
       if (!view) break;
       if (view->offset < added.next) continue;  // the batch began before the offset asked for
       if (to.empty()) added.first = added.next = view->offset;
-      const protocol::Record record = record_of(*view, span.bounds.nulls);
+      const protocol::Record record = record_of(*view, span.bounds);
       const bool fits = to.empty() || to.size() + protocol::record_bytes(record) <= span.bounds.bytes;
       if (!fits || (view->offset > added.next && !span.bounds.gaps)) return added;
       WALRUS_TRY(protocol::append_record(to, record));
@@ -65,7 +65,7 @@ Result<Offset> end_of_batches(const ReadSpan& span, const storage::Batches& batc
 
 }  // namespace
 
-Result<ReadReply> lease_reply(Offset first, std::span<const std::uint32_t> attempts, bool nulls,
+Result<ReadReply> lease_reply(Offset first, std::span<const std::uint32_t> attempts, const protocol::ReadBounds& bounds,
                               const leader::TailRead& read) {
   std::string records;
   Offset next = first;
@@ -77,7 +77,7 @@ Result<ReadReply> lease_reply(Offset first, std::span<const std::uint32_t> attem
       if (view->offset < next) continue;
       if (view->offset > next) return fail(ErrorCode::kCorrupt, fmt::format("record {} is missing in its batch", next));
       append_little(records, attempts[next - first]);
-      WALRUS_TRY(protocol::append_record(records, record_of(*view, nulls)));
+      WALRUS_TRY(protocol::append_record(records, record_of(*view, bounds)));
       next += 1;
     }
   }

@@ -28,9 +28,9 @@ struct ReadReply {
 /// offset has no record. Without any record `next` is the end of the batches. kCorrupt when a batch is malformed.
 Result<ReadReply> read_reply(const ReadSpan& span, const leader::TailRead& read);
 
-/// The reply to LEASE: the same line; a [u32] before each record says how often it has been delivered. `nulls` as in
-/// ReadBounds.
-Result<ReadReply> lease_reply(Offset first, std::span<const std::uint32_t> attempts, bool nulls,
+/// The reply to LEASE: the same line; a [u32] before each record says how often it has been delivered. Of `bounds`,
+/// only the marks of nulls apply.
+Result<ReadReply> lease_reply(Offset first, std::span<const std::uint32_t> attempts, const protocol::ReadBounds& bounds,
                               const leader::TailRead& read);
 
 }  // namespace walrus::text

@@ -37,6 +37,7 @@ struct Options {
   std::size_t max_frame_bytes = 65'536;  ///< max request size; above 64 KiB it is negotiated
   bool nulls = false;  ///< asks the server which values are null (Record::null_value); else they read as empty
   Security security{};
+  bool null_headers = false;  ///< as `nulls`, and also for the values of headers (Record::null_headers)
 };
 
 class Connection {

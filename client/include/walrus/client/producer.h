@@ -58,6 +58,7 @@ struct ProducerRecord {
   std::vector<std::pair<std::string_view, std::string_view>> headers{};
   bool null_value = false;                     ///< null, not `value`: deletes the key in a compacted topic
   std::optional<std::int64_t> timestamp_ms{};  ///< since 1970; none: the time at which a node gets the record
+  std::vector<std::size_t> null_headers{};     ///< the indexes of headers whose value is null
 };
 
 /// Reported for a record that an earlier attempt stored, when the cluster no longer knows its offset.

@@ -1,6 +1,7 @@
 // Records as returned by FETCH, READ and LEASE. Needs only the standard library. Safe to read from many threads.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -20,6 +21,8 @@ struct Record {
   std::vector<std::pair<std::string_view, std::string_view>> headers;
   std::uint32_t tries = 0;  ///< for a lease: delivery attempts, including this one
   bool null_value = false;  ///< `value` is empty then; only reported with the option `nulls`
+  std::vector<std::size_t>
+      null_headers{};  ///< the indexes of headers whose value is null; needs the option of this name
 };
 
 /// One reply: consecutive records. Offsets may have gaps between two replies.
