@@ -43,7 +43,7 @@ endif()
 if(server IN_LIST WALRUS_COMPONENTS)
   foreach(module settings replication raft metadata access sealed producers transactions cursors leader admin broker consumer_groups
           controller cleaner http_client object_store backup/format backup/service
-          oidc net api text kafka_protocol kafka mirror health stats http node server)
+          record_json schema_registry oidc net api text kafka_protocol kafka mirror health stats http node server)
     list(APPEND parts src/${module})
   endforeach()
   list(APPEND parts cli)

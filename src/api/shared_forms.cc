@@ -111,6 +111,12 @@ Json preview_json(const admin::DeletionPreview& preview) {
       {"topics", std::move(topics)}, {"unlisted_topics", preview.unlisted_topics}, {"has_bucket", preview.has_bucket}};
 }
 
+Json restored_json(std::string_view reply) {
+  return {{"checkpoint", reply == "cancelled" ? Json() : Json(reply.substr(0, reply.find(' ')))},
+          {"partial", reply.contains(" partial")},
+          {"beyond_retention", reply.contains(" beyond-retention")}};
+}
+
 Json options_json(const metadata::TopicInfo& topic) {
   const metadata::TopicOptions& options = topic.options;
   return {{"replicas", topic.replicas_wanted},

@@ -33,6 +33,8 @@ Json settings_json(const metadata::View& view, const metadata::TopicInfo& topic,
 /// The settings that can have a cluster-wide default, as a topic that this node creates now would have them.
 Json cluster_defaults_json(const metadata::View& view, const admin::TopicDefaults& defaults);
 Json preview_json(const admin::DeletionPreview& preview);
+/// The reply to RESTORE.
+Json restored_json(std::string_view reply);
 Json options_json(const metadata::TopicInfo& topic);
 Json compaction_json(const metadata::PartitionInfo& partition);
 Json segment_json(const metadata::SegmentInfo& segment);

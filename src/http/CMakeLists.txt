@@ -22,4 +22,4 @@ add_library(walrus_http_files STATIC files.cc)
 target_link_libraries(walrus_http_files PRIVATE walrus_options)
 set_target_properties(walrus_http_files PROPERTIES UNITY_BUILD OFF EXPORT_COMPILE_COMMANDS OFF)
 
-walrus_module(http COLD PUBLIC walrus_stats walrus_net walrus_consumer_groups PRIVATE walrus_http_files)
+walrus_module(http COLD PUBLIC walrus_stats walrus_net walrus_consumer_groups walrus_record_json PRIVATE walrus_http_files)

@@ -26,18 +26,6 @@ std::optional<Refusal> check_transport(const Route& route, const Exchange& excha
   return std::nullopt;
 }
 
-Status check_arguments(const Route& route, Exchange& exchange) {
-  if (!exchange.topic.empty() && !protocol::valid_topic_name(exchange.topic)) {
-    return fail(ErrorCode::kInvalidTopicName, "a topic is named by 1 to 249 bytes of UTF-8 without blanks");
-  }
-  if (route.exposure != Exposure::kStatus && route.exposure != Exposure::kFull) return {};
-  WALRUS_TRY(exchange.parameters.add_query(exchange.request.query()));
-  if (exchange.parameters.has("password")) {
-    return fail(ErrorCode::kInvalidArgument, "a password belongs in the body, since URLs are logged");
-  }
-  return exchange.parameters.check_names(route.parameters);
-}
-
 }  // namespace
 
 io::Flow<std::optional<Refusal>> admit(const Match& match, Exchange& exchange, Identity& identity,
@@ -73,6 +61,18 @@ io::Flow<std::optional<Refusal>> admit(const Match& match, Exchange& exchange, I
   co_return std::nullopt;
 }
 
+Status check_arguments(const Route& route, Exchange& exchange) {
+  if (!exchange.topic.empty() && !protocol::valid_topic_name(exchange.topic)) {
+    return fail(ErrorCode::kInvalidTopicName, "a topic is named by 1 to 249 bytes of UTF-8 without blanks");
+  }
+  if (route.exposure != Exposure::kStatus && route.exposure != Exposure::kFull) return {};
+  WALRUS_TRY(exchange.parameters.add_query(exchange.request.query()));
+  if (exchange.parameters.has("password")) {
+    return fail(ErrorCode::kInvalidArgument, "a password belongs in the body, since URLs are logged");
+  }
+  return exchange.parameters.check_names(route.parameters);
+}
+
 Status authorize(const Route& route, Exchange& exchange) {
   if (route.action == access::Action::kNone) return {};
   const Status allowed = exchange.authorizer().check(*exchange.caller, route.action, exchange.topic, exchange.name);
@@ -82,11 +82,13 @@ Status authorize(const Route& route, Exchange& exchange) {
   return allowed;
 }
 
+Error error_for(const Request& request, Error error) {
+  if (error.code == ErrorCode::kOutcomeUnknown && request.changes_nothing()) error.code = ErrorCode::kUnavailable;
+  return error;
+}
+
 Response response_to(const Refusal& refusal, const Exchange& exchange) {
-  Error error = refusal.error;
-  if (error.code == ErrorCode::kOutcomeUnknown && exchange.request.changes_nothing()) {
-    error.code = ErrorCode::kUnavailable;
-  }
+  const Error error = error_for(exchange.request, refusal.error);
   int status = refusal.status != 0 ? refusal.status : status_of(error.code);
   const bool a_login_may_help = !exchange.caller->logged_in() || exchange.authorizer().lacks_login(*exchange.caller);
   if (refusal.status == 0 && error.code == ErrorCode::kNotAllowed && a_login_may_help) status = 401;

@@ -23,9 +23,13 @@ struct Refusal {
 io::Flow<std::optional<Refusal>> admit(const Match& match, Exchange& exchange, Identity& identity,
                                        bool only_monitoring);
 
+/// Checks the names in the path, and takes the parameters of the query.
+Status check_arguments(const Route& route, Exchange& exchange);
 /// Checks the ACLs that the route needs. A denied change is audited.
 Status authorize(const Route& route, Exchange& exchange);
 
+/// A request that changes nothing has no unknown outcome.
+Error error_for(const Request& request, Error error);
 /// The body is a JSON problem for paths below /v1, and a line of text for all others.
 Response response_to(const Refusal& refusal, const Exchange& exchange);
 

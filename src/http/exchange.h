@@ -46,6 +46,12 @@ struct Context {
   admin::TopicDefaults topic_defaults;
   /// Why the node fails the probe; empty if it passes. Calls back on `loop`.
   std::function<void(Probe, std::function<void(std::string)> done)> probe;
+  std::string cluster_name = {};  ///< empty: the beginning of its id
+  /// The JSON of a schema of the registry. Empty: there is none.
+  std::function<io::Flow<Result<std::string>>(std::uint32_t id)> schema = {};
+  /// Gives the reply to RESTORE. Empty: the node has no bucket.
+  std::function<io::Flow<Result<std::string>>(std::string topic, std::string new_name, std::int64_t at_ms)> restore =
+      {};
   storage::DecompressionBudget decompressed{};
   std::size_t max_scan_bytes = kLargestMemory.http_scans;
   std::size_t scan_bytes = 0;         ///< in the buffers of all RecordScans

@@ -7,9 +7,11 @@
 
 namespace walrus::http {
 
-Response json_response(const Json& json, int status) {
-  return {.status = status, .content_type = "application/json", .body = api::json_text(json) + '\n'};
+Response json_text_response(std::string json, int status) {
+  return {.status = status, .content_type = "application/json", .body = std::move(json += '\n')};
 }
+
+Response json_response(const Json& json, int status) { return json_text_response(api::json_text(json), status); }
 
 std::string head_of(const Response& response, Framing framing) {
   std::string head = fmt::format("HTTP/1.1 {} {}\r\n", response.status, reason_phrase(response.status));

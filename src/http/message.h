@@ -46,6 +46,7 @@ struct Response {
 };
 
 Response json_response(const Json& json, int status = 200);
+Response json_text_response(std::string json, int status = 200);
 inline Response no_content() { return {.status = 204}; }
 
 /// The status line and the headers. A stream has no length, and ends with its connection.

@@ -23,47 +23,6 @@ std::unexpected<Error> invalid_record(std::string detail) {
   return fail(ErrorCode::kInvalidArgument, std::move(detail));
 }
 
-/// Removes the member `name` or `name`_base64 from `object`, and returns its bytes. Returns nothing if the member is
-/// null or missing.
-Result<std::optional<std::string>> take_bytes(Json& object, const std::string& name) {
-  const std::string twin = name + "_base64";
-  if (object.contains(name) && object.contains(twin)) {
-    return invalid_record(fmt::format("{} and {} exclude each other", name, twin));
-  }
-  const std::string& given = object.contains(twin) ? twin : name;
-  Json member = std::move(object[given]);
-  object.erase(given);
-  if (member.is_null()) return std::nullopt;
-  if (!member.is_string()) {
-    return invalid_record(fmt::format("{} is a string, not {}; put JSON into a string", given, member.type_name()));
-  }
-  if (given == name) return std::move(member.get_ref<std::string&>());
-  if (auto bytes = security::from_base64(member.get_ref<std::string&>())) return bytes;
-  return invalid_record(twin + " is not base64");
-}
-
-Status check_nothing_left(const Json& object, std::string_view known) {
-  if (object.empty()) return {};
-  return invalid_record(
-      fmt::format("'{}' is none of {}", object.begin().key().substr(0, limits::kMaxTopicNameBytes), known));
-}
-
-/// A list of objects with a name and a value, or one object with a member for each header.
-Result<std::vector<NewRecord::Header>> parse_headers(Json given) {
-  if (!given.is_null() && !given.is_structured()) return invalid_record("headers is a list or an object");
-  std::vector<NewRecord::Header> headers;
-  for (const auto& [key, item] : given.items()) {
-    Json header = given.is_object() ? Json{{"name", key}, {"value", std::move(item)}} : std::move(item);
-    if (!header.is_object()) return invalid_record("a header is an object with a name and a value");
-    WALRUS_ASSIGN(auto name, take_bytes(header, "name"));
-    WALRUS_ASSIGN(auto value, take_bytes(header, "value"));
-    WALRUS_TRY(check_nothing_left(header, "name, value"));
-    if (!name) return invalid_record("a header has no name");
-    headers.push_back({.name = *std::move(name), .value = std::move(value)});
-  }
-  return headers;
-}
-
 /// True when the bytes were cut. Text is cut between characters.
 bool set_bytes(Json& to, const std::string& name, std::string_view bytes, std::size_t preview) {
   const std::string_view shown = bytes.substr(0, preview);
@@ -81,25 +40,18 @@ bool set_bytes(Json& to, const std::string& name, std::string_view bytes, std::s
 
 }  // namespace
 
-Result<NewRecord> parse_record(std::string_view line) {
+Result<NewRecord> parse_record(std::string_view line, bool keeps_time) {
   WALRUS_ASSIGN(Json json, parse_json_object(line));
   const bool has_value = json.contains("value") || json.contains("value_base64");
   if (json.contains("truncated")) return invalid_record("the record is only a preview; read it whole");
-  NewRecord record;
-  WALRUS_ASSIGN(record.key, take_bytes(json, "key"));
-  WALRUS_ASSIGN(record.value, take_bytes(json, "value"));
-  WALRUS_ASSIGN(record.headers, parse_headers(std::move(json["headers"])));
-  if (const Json& partition = json["partition"]; !partition.is_null()) {
-    if (!partition.is_number_unsigned()) return invalid_record("partition is a number from 0");
-    record.partition = partition.get<std::uint64_t>();
-  }
-  // The members from "topic" on are those that a read adds. They are ignored, so that a record that was read can be
-  // written back unchanged.
+  if (!keeps_time) json.erase("timestamp_ms");
+  WALRUS_ASSIGN(NewRecord record, walrus::record_json::take_record(json));
+  // A read adds these members. They are ignored, so that a record that was read can be written back unchanged.
   for (const char* name :
-       {"headers", "partition", "topic", "topic_id", "offset", "timestamp_ms", "value_bytes", "attempt"}) {
+       {"topic", "topic_id", "partition_count", "offset", "value_bytes", "attempt", "key_decoded", "value_decoded"}) {
     json.erase(name);
   }
-  WALRUS_TRY(check_nothing_left(json, "key, value, headers, partition"));
+  WALRUS_TRY(walrus::record_json::check_nothing_left(json, "key, value, headers, partition"));
   if (!has_value) return invalid_record("the record has no value; write null for none");
   return record;
 }
@@ -133,7 +85,7 @@ Status add_record(storage::BatchBuilder& batch, const NewRecord& record, std::in
   if (bytes > limits::kMaxRecordBytes) {
     return fail(ErrorCode::kTooLarge, fmt::format("a record has at most {} bytes", limits::kMaxRecordBytes));
   }
-  batch.add(record.key, record.value, headers, now_ms);
+  batch.add(record.key, record.value, headers, record.timestamp_ms.value_or(now_ms));
   return {};
 }
 

@@ -1,34 +1,22 @@
-// Records as JSON, in the form of `walrus-cli export`: bytes are text where they can be, else base64 in a member whose
-// name ends in _base64. Pure.
+// Stored records as JSON, perhaps cut for a preview, and the records that clients write. Pure.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
-#include <string>
 #include <string_view>
-#include <vector>
 
 #include "base/result.h"
 #include "http/message.h"
+#include "record_json/record.h"
 #include "storage/record_batch.h"
 
 namespace walrus::http {
 
 /// A record that a client writes.
-struct NewRecord {
-  struct Header {
-    std::string name;
-    std::optional<std::string> value;
-  };
-  std::optional<std::string> key = {};
-  std::optional<std::string> value = {};
-  std::vector<Header> headers = {};
-  std::optional<std::uint64_t> partition = {};
-};
+using NewRecord = walrus::record_json::Record;
 
 /// One line of a body with several records. kInvalidArgument says what is wrong.
-Result<NewRecord> parse_record(std::string_view line);
+Result<NewRecord> parse_record(std::string_view line, bool keeps_time = false);
 NewRecord copy_of(const storage::RecordView& record);
 /// kTooLarge or kInvalidArgument beyond the limits of a record.
 Status add_record(storage::BatchBuilder& batch, const NewRecord& record, std::int64_t now_ms);

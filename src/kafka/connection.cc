@@ -11,6 +11,7 @@
 #include "base/refusal_log.h"
 #include "kafka/api_keys.h"
 #include "net/client/session_group.h"
+#include "protocol/frame.h"
 
 namespace walrus::kafka {
 namespace {
@@ -47,6 +48,12 @@ bool carries_records(std::string_view input) {
 /// The length of the frame that `input` begins with, including the length prefix.
 std::size_t whole_frame(std::string_view input) { return kLengthBytes + load_big<std::uint32_t>(input.data()); }
 
+/// No API of Kafka has a key and a version that read as the beginning of a verb, such as AUTH or PUT.
+bool is_text_request(std::string_view input) {
+  const std::string_view verb = input.substr(kLengthBytes, 3);
+  return verb.size() == 3 && input[3] == 0 && std::ranges::all_of(verb, [](char c) { return c >= 'A' && c <= 'Z'; });
+}
+
 std::string why_too_long(std::string_view input, std::size_t max_bytes) {
   if (input.starts_with("\x16\x03")) return "it speaks TLS, and this port has none";
   const std::size_t bytes = whole_frame(input) - kLengthBytes;
@@ -77,7 +84,8 @@ Connection::Connection(net::ClientSession& session, const RequestHandler& handle
       user_(access, session),
       self_(session.shared_from_this(), this),
       throttle_time_([this](std::size_t bytes) { return throttle_after(bytes); }),
-      quota_(access, quota_usage, caller_) {
+      quota_(access, quota_usage, caller_),
+      text_port_(listener.text_port) {
   session.set_max_write_bytes(kSocketWriteBytes);
   session.throttle().set_exempt();
   caller_.authorizer = user_.authorizer();
@@ -127,11 +135,15 @@ Connection::Taken Connection::take(std::string_view& input) {
     if (!session_.may_accept_request(key_ != kProduceKey)) return Taken::kBlocked;
     const std::size_t whole = whole_frame(input);
     if (whole > kLengthBytes + session_.memory().max_request_bytes() || user_.needs_login_for(whole)) {
+      if (is_text_request(input)) return refuse_text_client();
       log_disconnection(why_too_long(input, session_.memory().max_request_bytes()));
       return Taken::kBroken;
     }
     if (!bare_login_ && carries_records(input) && waits_for_quota(input)) return Taken::kBlocked;
-    if (input.size() < whole) return reserve_for_frame(whole) ? Taken::kAll : Taken::kBlocked;
+    if (input.size() < whole) {
+      if (!bare_login_ && is_text_request(input)) return refuse_text_client();
+      return reserve_for_frame(whole) ? Taken::kAll : Taken::kBlocked;
+    }
     if (!take_request(input.substr(kLengthBytes, whole - kLengthBytes))) return Taken::kBlocked;
     input.remove_prefix(whole);
     has_waited_ = false;
@@ -144,6 +156,16 @@ Connection::Taken Connection::take(std::string_view& input) {
     }
   }
   return Taken::kAll;
+}
+
+Connection::Taken Connection::refuse_text_client() {
+  std::string reply;
+  protocol::append_frame(reply,
+                         fmt::format("ERR wrong port: this one is for Kafka's clients. Use the node's --client-port{}",
+                                     text_port_ != 0 ? fmt::format(", which is {}", text_port_) : ""));
+  log_disconnection("it speaks the text protocol");
+  respond(session_.responses().open(0), std::vector{SharedBytes(std::move(reply))});
+  return Taken::kBroken;
 }
 
 /// A request waits before it is read: for Kafka's quota, and then once for the user rate. That second pause exceeds

@@ -35,6 +35,7 @@ namespace walrus::kafka {
 struct ListenerOptions {
   std::string_view name = {};  ///< outlives its connections
   bool needs_login = false;
+  std::uint16_t text_port = 0;  ///< for a client that has mistaken the port; 0: not known
 };
 
 class Connection final : public net::ClientProtocol {
@@ -70,6 +71,7 @@ class Connection final : public net::ClientProtocol {
   bool may_begin(std::int16_t key) const;
   /// False when the request must wait for earlier responses, a Produce for its admission, or a Fetch for the
   /// response budget.
+  Taken refuse_text_client();
   bool take_request(std::string_view request);
   /// After SaslHandshake v0, clients send raw SASL messages, each prefixed with its length.
   void take_bare_login_message(std::string_view message);
@@ -88,6 +90,7 @@ class Connection final : public net::ClientProtocol {
   StalledProducerWatch stalled_producer_;
   Caller caller_;
   ClientQuota quota_;
+  const std::uint16_t text_port_;
   std::shared_ptr<const broker::ClientHandle> open_ =
       std::make_shared<const broker::ClientHandle>();  // gone with the connection
   std::int16_t key_ = 0;                               // of the requests in flight

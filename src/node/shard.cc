@@ -31,7 +31,7 @@ Shard::Shard(Node& node, std::uint32_t number, Environment environment)
 Result<std::unique_ptr<Shard>> Shard::open(Node& node, std::uint32_t number, Environment environment,
                                            std::function<void(io::Task)> helper) {
   std::unique_ptr<Shard> self(new Shard(node, number, std::move(environment)));
-  const auto& [loop, transport, metadata, sources, metrics, stats] = self->environment_;
+  const auto& [loop, transport, metadata, sources, metrics, stats, api] = self->environment_;
   storage::ShardStoreOptions store{
       .directory = node.options_.directory, .shard = number, .engine = node.options_.engine};
   store.engine.sync = node.options_.leader.fsync;
@@ -105,7 +105,7 @@ void Shard::measure_link() {
 }
 
 void Shard::open_background_work() {
-  const auto& [loop, transport, metadata, sources, metrics, stats] = environment_;
+  const auto& [loop, transport, metadata, sources, metrics, stats, api] = environment_;
   const Options& options = node_.options_;
   const NodeId self = node_.id();
   const auto owns = [this](std::string_view partition) { return node_.brokers_.shard_of(partition) == number_; };
@@ -184,6 +184,7 @@ void Shard::open_background_work() {
 
 void Shard::open_text_side() {
   router_.emplace(number_, node_.brokers_, environment_.metrics, environment_.stats);
+  router_->set_api(environment_.api);
   router_->set_scrub_starter([this](io::Task started) {
     node_.loop_.post([this, started = io::on_loop(environment_.loop, std::move(started))]() mutable {
       node_.scrub().begin_round();
@@ -205,7 +206,7 @@ void Shard::open_text_side() {
 }
 
 void Shard::open_kafka_side() {
-  const auto& [loop, transport, metadata, sources, metrics, stats] = environment_;
+  const auto& [loop, transport, metadata, sources, metrics, stats, api] = environment_;
   coordinator_.emplace(
       loop, metadata, transport, node_.id(),
       [this](std::string_view group) { return node_.coordinators_.shard_of(group) == number_; },

@@ -39,6 +39,7 @@ class Shard {
     mirror::Network& sources;
     text::MetricsSource metrics;
     text::StatsSource stats = {};
+    text::ApiSource api = {};
   };
 
   /// `helper` becomes leader::LeaderOptions::helper.

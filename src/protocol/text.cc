@@ -24,7 +24,7 @@ Result<Request> parse_topic_and(Verb verb, std::string_view rest) {
   return request;
 }
 
-/// "[max_frame=N] [nulls=0|1]"
+/// "[max_frame=N] [nulls=0|1] [null_headers=0|1]"
 Result<Request> parse_hello(Verb verb, std::string_view rest) {
   Hello hello;
   while (true) {
@@ -32,9 +32,9 @@ Result<Request> parse_hello(Verb verb, std::string_view rest) {
     if (!option) break;
     if (option->name == "max_frame") {
       WALRUS_ASSIGN(hello.max_frame_bytes, number_of(*option, 1, std::numeric_limits<std::uint32_t>::max()));
-    } else if (option->name == "nulls") {
+    } else if (option->name == "nulls" || option->name == "null_headers") {
       WALRUS_ASSIGN(const std::uint64_t on, number_of(*option, 0, 1));
-      hello.nulls = on == 1;
+      (option->name == "nulls" ? hello.nulls : hello.null_headers) = on == 1;
     } else {
       return fail(ErrorCode::kInvalidArgument, fmt::format("option '{}' is not known here", option->name));
     }
@@ -165,6 +165,7 @@ constexpr VerbRule kVerbs[] = {
     {"RIGHTS", Verb::kRights, parse_nothing},
     {"GRANT", Verb::kGrant, parse_user},
     {"REVOKE", Verb::kRevoke, parse_user},
+    {"API", Verb::kApi, parse_rest},
 };
 
 }  // namespace

@@ -73,6 +73,7 @@ enum class Verb : std::uint8_t {
   kRights,
   kGrant,
   kRevoke,
+  kApi,
 };
 
 /// Requests that store what they carry.
@@ -133,8 +134,9 @@ struct Token {
 
 /// Arguments of HELLO.
 struct Hello {
-  std::uint64_t max_frame_bytes = 0;  ///< the limit that the client asks for on this connection; 0: no change
-  std::optional<bool> nulls = {};     ///< whether records say that their value is null; nothing: no change
+  std::uint64_t max_frame_bytes = 0;      ///< the limit that the client asks for on this connection; 0: no change
+  std::optional<bool> nulls = {};         ///< whether records say that their value is null; nothing: no change
+  std::optional<bool> null_headers = {};  ///< the same for the values of headers
   friend bool operator==(const Hello&, const Hello&) = default;
 };
 
@@ -147,9 +149,9 @@ using Arguments = std::variant<std::monostate, TopicOptions, WriteOptions, Produ
 struct Request {
   Verb verb = Verb::kMetrics;
   std::string_view topic;
-  /// For a write: the whole record; for MPUT: its records (record.h). For AUTH, DEFAULTS, MIRROR, MIRRORS, PREVIEW and
-  /// the verbs about users: all that follows the verb, or the user. For REGISTER, CREATE and ALTER: their options, if a
-  /// Kafka config is among them.
+  /// For a write: the whole record; for MPUT: its records (record.h). For API, AUTH, DEFAULTS, MIRROR, MIRRORS, PREVIEW
+  /// and the verbs about users: all that follows the verb, or the user. For REGISTER, CREATE and ALTER: their options,
+  /// if a Kafka config is among them.
   std::string_view payload;
   std::string_view name = {};  ///< of the group, producer or user; TOPICS: list only the topics after this one
   Arguments arguments = {};

@@ -137,6 +137,8 @@ Result<std::string> normalize_position(std::string_view text) {
   std::string word(text);
   std::ranges::transform(word, word.begin(),
                          [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
+  if (word == "beginning" || word == "start" || word == "oldest") return "earliest";
+  if (word == "end" || word == "newest") return "latest";
   if (word == "earliest" || word == "latest" || is_number(text)) return word;
   const bool marked = text.starts_with('@');
   const std::string_view time = text.substr(marked ? 1 : 0);
@@ -144,7 +146,7 @@ Result<std::string> normalize_position(std::string_view text) {
   if (!milliseconds && marked) milliseconds = milliseconds_of_number(time);
   if (milliseconds && *milliseconds >= 0) return fmt::format("@{}", *milliseconds);
   return fail(ErrorCode::kInvalidArgument,
-              fmt::format("'{}' is no place in a topic: write an offset, earliest, latest, a date (@2026-12-20, "
+              fmt::format("'{}' is no position in a topic: write an offset, earliest, latest, a date (@2026-12-20, "
                           "@2026-12-20T10:00:00+01:00) or seconds or milliseconds since 1970 (@1797760800)",
                           text));
 }

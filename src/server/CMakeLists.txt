@@ -1,5 +1,5 @@
 walrus_module(server COLD
-  PUBLIC walrus_node walrus_http walrus_oidc
+  PUBLIC walrus_node walrus_http walrus_oidc walrus_schema_registry
   PRIVATE walrus_settings CLI11::CLI11 nlohmann_json::nlohmann_json)
 
 add_executable(walrusd main.cc)

@@ -4,8 +4,10 @@
 #include <utility>
 #include <vector>
 
+#include "backup/service/node_backup.h"
 #include "base/text_encoding.h"
 #include "http/connection.h"
+#include "http/relay.h"
 #include "peer.pb.h"
 #include "server/listen_host.h"
 #include "stats/overview.h"
@@ -14,6 +16,7 @@ namespace walrus::server {
 namespace {
 
 constexpr auto kNodeCallTimeout = std::chrono::milliseconds(1'500);
+constexpr auto kRelayedPoll = std::chrono::milliseconds(10);
 
 http::PortOptions port_options(const Config& config, bool upgraded, std::size_t max_connections) {
   std::vector<std::string> names = config.http_names;
@@ -38,6 +41,13 @@ net::SessionOptions session_options(const ThreadContext& shards, io::Loop& loop,
           .user_rates = &shards.security.user_rates(),
           .loop = &loop,
           .counters = std::move(counters)};
+}
+
+/// The backup runs on the admin loop.
+io::Flow<Result<std::string>> restore_from_bucket(backup::NodeBackup* backup, std::string topic, std::string new_name,
+                                                  std::int64_t at_ms) {
+  co_return co_await io::completion<Result<std::string>>(
+      [&](auto done) { backup->restore({topic, new_name, at_ms}, done); });
 }
 
 }  // namespace
@@ -67,6 +77,8 @@ AdminLoop::AdminLoop(io::AsioLoop& loop, ThreadContext& shards, NodeSide node, s
                   },
               .max_listed_topics = shards.config.metrics_topics},
              all_sessions_, std::bind_front(&AdminLoop::call, this)),
+      diagnostics_(loop, shards.config, *metadata_, stats_),
+      schemas_(loop, shards.config.schema_registry),
       tokens_(loop, self_, std::bind_front(&AdminLoop::call, this)),
       context_{.loop = loop,
                .self = self_,
@@ -85,16 +97,20 @@ AdminLoop::AdminLoop(io::AsioLoop& loop, ThreadContext& shards, NodeSide node, s
                        done(node_.fault(probe));
                      });
                    },
+               .cluster_name = shards.config.cluster_name,
                .decompressed = storage::DecompressionBudget(shards.config.memory.http_scans / 2),
                .max_scan_bytes = shards.config.memory.http_scans},
       sessions_(loop.context(), session_options(shards, loop, counters_), connections_) {
   connections_->next_id = shards.connections->next_id;
   all_sessions_.shards.push_back({.loop = &loop, .service = &sessions_});
   access_.authorizer.on_change([this] { sessions_.on_access_change(); });
+  stats_.on_diagnostics(std::bind_front(&Diagnostics::answer, &diagnostics_));
+  if (!shards.config.schema_registry.url.empty()) context_.schema = std::bind_front(&SchemaSource::schema, &schemas_);
+  if (shards.node.backup() != nullptr) context_.restore = std::bind_front(restore_from_bucket, shards.node.backup());
 }
 
 void AdminLoop::start() {
-  loop_.post([this] { stats_.collector().start(); });
+  loop_.post([this] { stats_.start(); });
   thread_ = std::thread([this] { loop_.run(); });
 }
 
@@ -102,7 +118,20 @@ void AdminLoop::stop_clients(std::move_only_function<void()> done) {
   loop_.post([this, done = std::move(done)]() mutable {
     context_.stopping = true;
     reader_.stop_waiting();
-    sessions_.stop(limits::kDrainTimeout, std::move(done));
+    draining_.start(drain(std::move(done)));
+  });
+}
+
+io::Flow<> AdminLoop::drain(std::move_only_function<void()> done) {
+  const io::TimePoint until = loop_.now() + limits::kDrainTimeout;
+  co_await io::completion<void>([this](auto stopped) { sessions_.stop(limits::kDrainTimeout, stopped); });
+  while (!relayed_.empty() && loop_.now() < until) co_await io::delay(loop_, kRelayedPoll);
+  done();
+}
+
+void AdminLoop::relay(access::Caller caller, std::string request, ThreadContext::TextDone done) {
+  loop_.post([this, caller = std::move(caller), request = std::move(request), done = std::move(done)]() mutable {
+    relayed_.start(http::serve_relayed(context_, std::move(caller), std::move(request)), std::move(done));
   });
 }
 

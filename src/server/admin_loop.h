@@ -12,6 +12,8 @@
 
 #include "http/exchange.h"
 #include "net/client/listener.h"
+#include "server/diagnostics.h"
+#include "server/schema_source.h"
 #include "server/shard_thread.h"
 #include "stats/service.h"
 
@@ -44,8 +46,13 @@ class AdminLoop {
   void handle(io::Message message, io::Reply reply);
   /// The reply to the verb STATS. Any thread; `done` runs on this loop's thread.
   void overview(access::Caller caller, std::move_only_function<void(Result<std::string>)> done);
+  /// The reply to the verb API. Any thread; `done` runs on this loop's thread.
+  void relay(access::Caller caller, std::string request, ThreadContext::TextDone done);
 
  private:
+  static constexpr std::size_t kMaxRelayed = 64;
+
+  io::Flow<> drain(std::move_only_function<void()> done);
   void answer(const io::Message& message, io::Reply reply);
   void call(NodeId node, io::Message message, io::Reply reply);
 
@@ -59,9 +66,13 @@ class AdminLoop {
   broker::PartitionReader reader_;
   stats::SessionDirectory all_sessions_;
   stats::Service stats_;
+  Diagnostics diagnostics_;
+  SchemaSource schemas_;
   http::Tokens tokens_;
   http::Context context_;
   net::SessionGroup sessions_;
+  io::FlowSet relayed_{kMaxRelayed};
+  io::RunningFlow draining_;
   std::thread thread_;
 };
 

@@ -14,6 +14,7 @@
 #include "backup/format/layout.h"
 #include "base/text_encoding.h"
 #include "base/text_file.h"
+#include "base/units.h"
 #include "base/version.h"
 #include "net/tcp_acceptor.h"
 #include "protocol/typed_position.h"
@@ -210,7 +211,8 @@ std::vector<std::string> each_value(const Setting& setting, const Given& given) 
 
 Status assign_all(Config& config, const Setting& setting, const Given& given) {
   for (const std::string& value : each_value(setting, given)) {
-    const Status assigned = setting.assign(config, value);
+    const Result<std::string> plain = as_plain_number(value, setting.unit());
+    const Status assigned = plain ? setting.assign(config, *plain) : fail(plain.error());
     if (assigned) continue;
     return fail(ErrorCode::kInvalidArgument,
                 given.source + ": " + assigned.error().detail + hint_for(value, given.source));

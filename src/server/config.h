@@ -25,6 +25,7 @@
 #include "metadata/state/feature_level.h"
 #include "object_store/open.h"
 #include "oidc/settings.h"
+#include "schema_registry/registry.h"
 
 namespace walrus::server {
 
@@ -103,6 +104,8 @@ struct Config {
   std::uint16_t admin_port = 0;  ///< 0: none
   http::ApiMode http_api = http::ApiMode::kAuto;
   std::vector<std::string> http_names;
+  std::string cluster_name;  ///< empty: the beginning of its id
+  schema_registry::Settings schema_registry;
   std::size_t metrics_topics = limits::kMetricsTopics;
   std::string kafka_host = "127.0.0.1";
   std::uint16_t kafka_port = 0;  ///< 0: none

@@ -124,6 +124,8 @@ Status Server::open_node() {
       .access_at_start = access_at_start(config_, *security_, stored),
       .metrics = metrics,
       .stats = [this](access::Caller client, auto done) { admin_->overview(std::move(client), std::move(done)); },
+      .api = [this](access::Caller client, std::string request,
+                    auto done) { admin_->relay(std::move(client), std::move(request), std::move(done)); },
       .peers = peers,
       .node_loop = loop_});
   thread_context_->self.cluster_id = identity_.cluster_id;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "base/units.h"
 #include "server/config.h"
 
 namespace walrus::server {
@@ -22,6 +23,13 @@ struct Setting {
   bool many = false;            ///< may be given more than once
   bool keeps_commas = false;    ///< with `many`: a comma is part of a value
   std::string other_flag = {};  ///< an alias from the original Walrus: "--port"
+
+  Unit unit() const {
+    return value == "BYTES" ? Unit::kBytes
+           : value == "MS"  ? Unit::kMilliseconds
+           : value == "S"   ? Unit::kSeconds
+                            : Unit::kNone;
+  }
 };
 
 const std::vector<Setting>& settings();

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <cmath>
 #include <string_view>
 
 namespace walrus::server::parsers {
@@ -28,27 +27,6 @@ Result<std::uint64_t> parse_number(const std::string& text, std::uint64_t min_va
                                 ? fmt::format("from {} up", min_value)
                                 : fmt::format("{} to {}", min_value, max_value);
   return fail(ErrorCode::kInvalidArgument, fmt::format("'{}' is not a whole number {}", text, range));
-}
-
-Result<std::uint64_t> parse_size(const std::string& text) {
-  constexpr std::string_view kPrefixes = "kmgt";
-  constexpr double kLargest = 0x1p60;
-  const std::string typed = lower_case(without_separators(text));
-  double number = 0;
-  const auto [end, error] =
-      std::from_chars(typed.data(), typed.data() + typed.size(), number, std::chars_format::fixed);
-  std::string_view unit(end, typed.data() + typed.size());
-  if (unit.starts_with(' ')) unit.remove_prefix(1);
-  if (const std::size_t power = unit.empty() ? std::string_view::npos : kPrefixes.find(unit[0]);
-      power < kPrefixes.size()) {
-    unit.remove_prefix(1);
-    number *= std::pow(unit == "b" ? 1'000 : 1'024, power + 1);
-    if (unit.starts_with('i')) unit.remove_prefix(1);
-  }
-  if (error == std::errc{} && (unit.empty() || unit == "b") && number >= 0 && number <= kLargest) {
-    return static_cast<std::uint64_t>(number);
-  }
-  return fail(ErrorCode::kInvalidArgument, fmt::format("'{}' is not a size such as 268435456, 256MiB or 1.5GB", text));
 }
 
 Assign port(std::uint16_t Config::* member) { return number(member, 0, 65535); }

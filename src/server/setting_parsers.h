@@ -22,8 +22,6 @@ using Assign = std::function<Status(Config&, const std::string&)>;
 
 /// Takes TOML's digit separators, as in "1_000_000".
 Result<std::uint64_t> parse_number(const std::string& text, std::uint64_t min_value, std::uint64_t max_value);
-/// Bytes, or a number with a unit: "512MiB", "1.5 GB". As for Docker and systemd, "M" and "G" are powers of two.
-Result<std::uint64_t> parse_size(const std::string& text);
 /// Turns a pasted URL such as "http://host:6000/" into "host:6000". Other schemes have a meaning, and are kept.
 std::string without_scheme(const std::string& text);
 

@@ -8,6 +8,8 @@
 
 #include "base/memory_pools.h"
 #include "base/text_encoding.h"
+#include "base/text_file.h"
+#include "base/units.h"
 #include "net/tcp_acceptor.h"
 #include "protocol/topic_name.h"
 #include "server/setting_parsers.h"
@@ -66,6 +68,19 @@ Status assign_restart_wait(Config& config, const std::string& value) {
   }
   const Status assigned = seconds(&Config::restart_wait)(config, value);
   return assigned ? assigned : fail(assigned.error().code, assigned.error().detail + "; or give forever");
+}
+
+Status assign_registry_url(Config& config, const std::string& url) {
+  config.schema_registry.url = url;
+  return url.empty() ? Status() : schema_registry::check_url(url);
+}
+
+Assign registry_file(std::string schema_registry::Settings::* member) {
+  return [member](Config& config, const std::string& path) -> Status {
+    config.schema_registry.*member = path;
+    if (!path.empty()) WALRUS_TRY(read_text_file(path));
+    return {};
+  };
 }
 
 /// Takes names with commas between them, and ignores a scheme or a port, as in a pasted URL.
@@ -292,6 +307,24 @@ std::vector<Setting> interface_settings() {
        .default_text = std::to_string(limits::kMetricsTopics),
        .help = "how many topics get series of their own in /metrics",
        .assign = number(&Config::metrics_topics, 0, 100'000)},
+      {.name = "cluster-name",
+       .value = "NAME",
+       .default_text = "the beginning of its id",
+       .help = "what the console and the questions of walrus-cli call the cluster",
+       .assign = text(&Config::cluster_name, true)},
+      {.name = "schema-registry-url",
+       .value = "URL",
+       .help = "a registry with Confluent's API, by which the console and walrus-cli decode records",
+       .assign = assign_registry_url},
+      {.name = "schema-registry-user-file",
+       .value = "FILE",
+       .help = "NAME:PASSWORD for that registry",
+       .assign = registry_file(&schema_registry::Settings::user_file)},
+      {.name = "schema-registry-ca",
+       .value = "FILE",
+       .default_text = "the system's",
+       .help = "the CA of that registry's certificate",
+       .assign = registry_file(&schema_registry::Settings::ca_file)},
   };
 }
 

@@ -45,7 +45,11 @@ Result<std::unique_ptr<ShardThread>> ShardThread::open(ThreadContext& context, s
             }));
           },
       .stats = [&](access::Caller client,
-                   auto done) { context.stats(std::move(client), io::on_loop(loop, std::move(done))); }};
+                   auto done) { context.stats(std::move(client), io::on_loop(loop, std::move(done))); },
+      .api =
+          [&](access::Caller client, std::string request, auto done) {
+            context.api(std::move(client), std::move(request), io::on_loop(loop, std::move(done)));
+          }};
   WALRUS_ASSIGN(self->shard_, node::Shard::open(context.node, number, environment,
                                                 std::bind_front(&ShardThread::run_on_helper, self.get())));
   self->open_client_side(context);

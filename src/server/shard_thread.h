@@ -44,7 +44,8 @@ struct ThreadContext {
   access::AtStart access_at_start;
   // Any thread may call these functions, and `done` may run on any thread.
   std::function<void(std::move_only_function<void(stats::NodeMetrics)> done)> metrics;
-  std::function<void(access::Caller client, TextDone done)> stats;  ///< builds the reply to STATS
+  std::function<void(access::Caller client, TextDone done)> stats;                     ///< builds the reply to STATS
+  std::function<void(access::Caller client, std::string request, TextDone done)> api;  ///< and to API
   net::PeerTransportOptions peers;  ///< of the node loop; a shard has its own channel and identity check
   io::Loop& node_loop;
   std::shared_ptr<MemoryMeter> memory = std::make_shared<MemoryMeter>();  ///< on the node loop
@@ -76,7 +77,10 @@ class ShardThread {
   }
   /// `listener` outlives the shard.
   net::Listener::Shard kafka_clients(const KafkaListener& listener, const net::TlsPort* tls) {
-    return {sessions_.get(), kafka::protocol_for(kafka_, access_.get(), {listener.name, listener.needs_login}), tls};
+    return {
+        sessions_.get(),
+        kafka::protocol_for(kafka_, access_.get(), {listener.name, listener.needs_login, context_.config.client_port}),
+        tls};
   }
   net::PeerTransport& transport() { return *transport_; }
 

@@ -42,8 +42,13 @@ bool matches(const Connection& connection, const ConnectionQuery& query) {
 
 }  // namespace
 
+std::pair<std::uint64_t, std::uint64_t> load_of(const Connection& connection, const ConnectionQuery& query) {
+  return {query.by_rate() ? connection.received_per_second() + connection.sent_per_second() : 0,
+          connection.received_bytes() + connection.sent_bytes()};
+}
+
 io::Flow<Answer> list_connections(io::Loop& loop, const SessionDirectory& sessions, metadata::ViewPtr view,
-                                  ConnectionQuery query) {
+                                  ConnectionQuery query, ConnectionRates& rates) {
   const auto by_loop =
       co_await io::gather<std::vector<net::ConnectionInfo>>(sessions.shards.size(), [&](std::size_t i, auto done) {
         sessions.post(
@@ -51,14 +56,11 @@ io::Flow<Answer> list_connections(io::Loop& loop, const SessionDirectory& sessio
       });
   std::vector<Connection> found;
   for (const std::vector<net::ConnectionInfo>& of_loop : by_loop) {
-    for (const net::ConnectionInfo& info : of_loop) {
-      if (Connection connection = connection_of(info, *view); matches(connection, query)) {
-        found.push_back(std::move(connection));
-      }
-    }
+    for (const net::ConnectionInfo& info : of_loop) found.push_back(connection_of(info, *view));
   }
-  std::ranges::sort(found, std::greater(),
-                    [](const Connection& one) { return one.received_bytes() + one.sent_bytes(); });
+  rates.add_to(found, loop.now());
+  std::erase_if(found, [&](const Connection& one) { return !matches(one, query); });
+  std::ranges::sort(found, std::greater(), [&](const Connection& one) { return load_of(one, query); });
   Answer answer;
   answer.set_matching_connections(found.size());
   for (Connection& connection :

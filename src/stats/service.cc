@@ -1,12 +1,15 @@
 #include "stats/service.h"
 
 #include <fmt/core.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>
 #include <cmath>
 #include <utility>
 
+#include "base/log.h"
+#include "base/text_encoding.h"
 #include "peer.pb.h"
 
 namespace walrus::stats {
@@ -15,6 +18,7 @@ namespace {
 constexpr auto kFiguresAge = std::chrono::seconds(1);
 constexpr auto kReportAge = std::chrono::milliseconds(500);
 constexpr std::size_t kMaxQueriesInFlight = 256;
+constexpr std::uint32_t kMaxLoggedClients = 20;
 
 void add_to(std::vector<float>& sums, const google::protobuf::RepeatedField<float>& values) {
   for (std::size_t i = 0; i < sums.size() && std::cmp_less(i, values.size()); ++i) {
@@ -78,6 +82,31 @@ Service::Service(const Collector::Sources& sources, const SessionDirectory& sess
       call_(std::move(call)),
       collector_(sources) {}
 
+void Service::start() {
+  collector_.start();
+  logging_.start(log_clients());
+}
+
+/// At the level debug, the log says at each tick what the busiest clients do.
+io::Flow<> Service::log_clients() {
+  ConnectionQuery query;
+  query.set_max(kMaxLoggedClients);
+  query.set_by_rate(true);
+  for (;;) {
+    co_await io::delay(loop_, kTickInterval);
+    rates_.expire(loop_.now());
+    if (!log::enabled(log::Level::kDebug)) continue;
+    const Answer listed = co_await list_connections(loop_, sessions_, metadata_.view(), query, rates_);
+    for (const Connection& one : listed.connections()) {
+      if (load_of(one, query).first == 0) break;
+      log::debug("{}", printable(fmt::format(
+                           "{} client {} (user {}, client.id {}): {} B/s in, {} B/s out; writes [{}], reads [{}]",
+                           one.protocol(), one.address(), one.user(), one.client_id(), one.received_per_second(),
+                           one.sent_per_second(), fmt::join(one.writes(), ", "), fmt::join(one.reads(), ", "))));
+    }
+  }
+}
+
 // Answering.
 
 void Service::handle(const io::Message& message, io::Reply reply) {
@@ -107,11 +136,16 @@ io::Flow<Result<Answer>> Service::answer(Query query) {
       for (const float value : collector_.history(query.history())) answer.add_history(value);
       co_return answer;
     case Query::kConnections:
-      co_return co_await list_connections(loop_, sessions_, metadata_.view(), query.connections());
+      co_return co_await list_connections(loop_, sessions_, metadata_.view(), query.connections(), rates_);
     case Query::kCloseConnection:
       if (co_await close_connection(loop_, sessions_, query.close_connection())) co_return answer;
       co_return fail(ErrorCode::kNotFound,
                      fmt::format("node {} has no connection {}", self_, query.close_connection()));
+    case Query::kDiagnostics: {
+      if (!diagnose_) break;
+      WALRUS_CO_ASSIGN(*answer.mutable_diagnostics(), diagnose_(query.diagnostics()));
+      co_return answer;
+    }
     case Query::KIND_NOT_SET:
       break;
   }

@@ -12,6 +12,7 @@
 #include <memory>
 #include <string>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "io/flow.h"
@@ -61,6 +62,11 @@ class Service {
   Service(const Collector::Sources& sources, const SessionDirectory& sessions, CallNode call);
 
   Collector& collector() { return collector_; }
+  void start();
+  /// Without it, such queries are refused.
+  void on_diagnostics(std::function<Result<std::string>(const DiagnosticsQuery&)> answer) {
+    diagnose_ = std::move(answer);
+  }
 
   /// Answers a STATS message.
   void handle(const io::Message& message, io::Reply reply);
@@ -78,6 +84,7 @@ class Service {
   io::Flow<std::map<NodeId, Answer>> ask_each(std::vector<NodeId> nodes, Query query);
   std::vector<NodeId> down_but_reachable() const;
   io::Flow<> gather_figures();
+  io::Flow<> log_clients();
 
   io::Loop& loop_;
   const NodeId self_;
@@ -85,10 +92,13 @@ class Service {
   const SessionDirectory& sessions_;
   const CallNode call_;
   Collector collector_;
+  ConnectionRates rates_;
+  std::function<Result<std::string>(const DiagnosticsQuery&)> diagnose_;
   ClusterFiguresPtr figures_;
   io::Timer forget_figures_;
   std::vector<std::move_only_function<void(ClusterFiguresPtr)>> waiting_;
   io::RunningFlow gathering_;
+  io::RunningFlow logging_;
   std::list<io::RunningFlow> responding_;
 };
 

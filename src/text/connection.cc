@@ -85,9 +85,12 @@ bool Connection::reserve_for_frame(std::string_view input) {
 namespace {
 
 /// Makes the reply to a read mark null values.
-void ask_for_nulls(protocol::Request& request) {
-  const auto ask = [](auto& arguments) {
-    if constexpr (requires { arguments.bounds; }) arguments.bounds.nulls = true;
+void ask_for_nulls(protocol::Request& request, bool in_headers) {
+  const auto ask = [in_headers](auto& arguments) {
+    if constexpr (requires { arguments.bounds; }) {
+      arguments.bounds.nulls = true;
+      arguments.bounds.null_headers = in_headers;
+    }
   };
   std::visit(ask, request.arguments);
 }
@@ -113,7 +116,7 @@ constexpr bool runs_alone(Verb verb) {
   using enum Verb;
   return verb == kAuth || verb == kTopics || verb == kUsers || verb == kSetUser || verb == kDelUser ||
          verb == kRights || verb == kGrant || verb == kRevoke || verb == kTransactions || verb == kMirrors ||
-         verb == kMirror || verb == kPreview || verb == kDefaults;
+         verb == kMirror || verb == kPreview || verb == kDefaults || verb == kApi;
 }
 
 void note_topic(const protocol::Request& request, net::RecentTopics& topics) {
@@ -173,7 +176,7 @@ bool Connection::take_request(std::string_view text) {
   }
   if (user_.guarded() && refuse_unless_allowed(*request)) return true;
   if (session_.recent_topics().wants_sample()) note_topic(*request, session_.recent_topics());
-  if (nulls_) ask_for_nulls(*request);
+  if (nulls_) ask_for_nulls(*request, null_headers_);
   const bool writes = protocol::is_write(request->verb);
   if (writes ? !session_.admit_write(text.size()) : request->verb == Verb::kFetch && !may_fetch(*request)) {
     next_verb_ = request->verb;
@@ -280,7 +283,8 @@ void Connection::greet(const protocol::Hello& hello) {
     const std::size_t max_bytes = std::max(options.max_request_bytes, options.max_frame_bytes);
     decoder_.set_max_frame_bytes(std::clamp<std::size_t>(hello.max_frame_bytes, options.max_frame_bytes, max_bytes));
   }
-  nulls_ = hello.nulls.value_or(nulls_);
+  null_headers_ = hello.null_headers.value_or(null_headers_);
+  nulls_ = null_headers_ || hello.nulls.value_or(nulls_);
   const std::string json = fmt::format(
       R"({{"version":"{}","node_id":{},"max_frame_bytes":{},"max_record_bytes":{},"max_write_bytes":{}}})",
       software_version(), options.node, decoder_.max_frame_bytes(), limits::kMaxRecordBytes, protocol::kMaxWriteBytes);

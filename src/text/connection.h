@@ -99,8 +99,9 @@ class Connection final : public ReplySink, public net::ClientProtocol {
   std::optional<protocol::Verb> next_verb_;             // of the request that waits for those in flight
   std::map<std::uint64_t, WaitingRead> waiting_reads_;  // by slot
   std::size_t last_reply_bytes_ = 0;
-  bool yields_ = false;  // after a login or a denied request: serve other clients first
-  bool nulls_ = false;   // the client wants to know which values are null
+  bool yields_ = false;        // after a login or a denied request: serve other clients first
+  bool nulls_ = false;         // the client wants to know which values are null
+  bool null_headers_ = false;  // also in headers
   std::atomic<bool> is_delayed_ = false;
   std::string producer_name_;
   std::string unescaped_name_;

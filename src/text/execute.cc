@@ -59,7 +59,7 @@ void add_records(storage::BatchBuilder& to, broker::Broker& broker, const protoc
     const auto record = protocol::take_record(body);
     WALRUS_ASSERT(record, "the parser has checked them");
     headers.clear();
-    for (const protocol::RecordHeader& header : record->headers) headers.push_back({header.name, header.value});
+    for (const auto& [name, value, is_null] : record->headers) headers.push_back({name, value, is_null});
     const auto value = record->null_value ? std::nullopt : std::optional(record->value);
     const bool own_time = record->position && !has_log_append_time(broker, request.topic);
     to.add(record->key, value, headers, own_time ? record->position->timestamp_ms : now_ms);
@@ -123,7 +123,7 @@ void reply_for_group(broker::Broker& broker, std::string_view partition, Verb ve
   if (verb == Verb::kCommit) return to(std::to_string(response.first.value()));
   if (verb != Verb::kRead && verb != Verb::kLease) return to.send({});
   const Result<ReadReply> reply = verb == Verb::kRead ? group_read_reply(bounds, response)
-                                                      : lease_reply(response.first, response.attempts, bounds.nulls,
+                                                      : lease_reply(response.first, response.attempts, bounds,
                                                                     {.batches = response.batches, .end = response.end});
   count_read(broker, partition, reply);
   to.send_records(reply);

@@ -135,7 +135,8 @@ Router::Router(std::uint32_t shard, const broker::ShardDirectory& directory, Met
 
 void Router::submit(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink, std::uint64_t slot) {
   if (request.verb == protocol::Verb::kMetrics || request.verb == protocol::Verb::kStats ||
-      request.verb == protocol::Verb::kScrub || needs_bucket(request.verb) || concerns_mirrors(request.verb)) {
+      request.verb == protocol::Verb::kScrub || request.verb == protocol::Verb::kApi || needs_bucket(request.verb) ||
+      concerns_mirrors(request.verb)) {
     return submit_administrative(request, sink, slot);
   }
   const std::uint32_t owner = needs_owner(request.verb) ? directory_.shard_of(request.topic) : shard_;
@@ -155,6 +156,10 @@ void Router::submit_administrative(const protocol::Request& request, const std::
   if (request.verb == protocol::Verb::kStats) {
     return stats_ && call.caller ? stats_(*call.caller, reply_with_json(sink, slot))
                                  : reply_with_json(sink, slot)(fail(ErrorCode::kUnsupported, "STATS"));
+  }
+  if (request.verb == protocol::Verb::kApi) {
+    return api_ && call.caller ? api_(*call.caller, std::string(request.payload), reply_with_json(sink, slot))
+                               : reply_with_json(sink, slot)(fail(ErrorCode::kUnsupported, "API"));
   }
   call.change = change_of(request);
   broker::Broker& broker = *directory_.shards[shard_].service;

@@ -22,6 +22,10 @@ using MetricsSource = std::function<void(TopicFilter, std::move_only_function<vo
 /// Serves STATS, with what the client may see. It is called on the shard's loop, and calls back there.
 using StatsSource = std::function<void(access::Caller client, std::move_only_function<void(Result<std::string>)> done)>;
 
+/// Serves API. It is called on the shard's loop, and calls back there.
+using ApiSource = std::function<void(access::Caller client, std::string request,
+                                     std::move_only_function<void(Result<std::string>)> done)>;
+
 /// Serves RESTORE. It is called on the shard's loop, and calls back there.
 using TopicRestorer = std::function<void(std::string topic, std::string new_name, std::int64_t at_ms,
                                          std::move_only_function<void(Result<std::string>)> done)>;
@@ -38,6 +42,7 @@ class Router : public RequestSink {
   void submit(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink, std::uint64_t slot) override;
   void flush() override;
   bool has_partition(std::string_view name) const override;
+  void set_api(ApiSource api) { api_ = std::move(api); }
   void set_restorer(TopicRestorer restorer) { restorer_ = std::move(restorer); }
   void set_checkpointer(Checkpointer checkpointer) { checkpointer_ = std::move(checkpointer); }
   void set_scrub_starter(ScrubStarter starter) { scrub_starter_ = std::move(starter); }
@@ -68,6 +73,7 @@ class Router : public RequestSink {
   const broker::ShardDirectory& directory_;
   MetricsSource metrics_;
   StatsSource stats_;           // empty: STATS is refused
+  ApiSource api_;               // empty: API is refused
   TopicRestorer restorer_;      // empty: the node has no bucket
   Checkpointer checkpointer_;   // empty: the node has no bucket
   ScrubStarter scrub_starter_;  // empty: SCRUB is refused

@@ -68,6 +68,7 @@ Action action_of(Verb verb) {
     case Verb::kTransactions:
     case Verb::kDefaults:  // its handler knows whether it reads or changes them
     case Verb::kPreview:   // needs the ACLs of its request
+    case Verb::kApi:       // and this those of its route
       return Action::kListTopics;
     case Verb::kCursors:
     case Verb::kState:

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <ranges>
 #include <span>
 #include <string>
 #include <utility>
@@ -16,12 +17,6 @@
 
 namespace walrus::http {
 namespace {
-
-Result<NodeId> node_in_path(const Exchange& exchange) {
-  WALRUS_ASSIGN(const std::uint64_t id,
-                protocol::number_of({.name = "the node", .value = exchange.node}, 1, UINT32_MAX));
-  return NodeId(id);
-}
 
 /// The name of the group's series in the history. Without `kind=`, the first group of that name is chosen.
 io::Flow<Result<std::string>> series_of_group(Exchange& exchange, std::string topic, std::string name) {
@@ -85,6 +80,9 @@ Json connection_json(NodeId node, const stats::Connection& connection, const sta
           {"age_seconds", connection.age_seconds()},
           {"received_bytes", connection.received_bytes()},
           {"sent_bytes", connection.sent_bytes()},
+          {"received_bytes_per_second",
+           connection.has_received_per_second() ? Json(connection.received_per_second()) : Json()},
+          {"sent_bytes_per_second", connection.has_sent_per_second() ? Json(connection.sent_per_second()) : Json()},
           {"writes", visible(connection.writes())},
           {"reads", visible(connection.reads())}};
 }
@@ -150,7 +148,16 @@ Handled list_connections(Exchange& exchange) {
     WALRUS_CO_TRY(exchange.call().authorize(access::Action::kDescribeTopic, *topic));
     query.mutable_connections()->set_topic(*topic);
   }
-  const auto answers = co_await exchange.context.stats.ask_all(query);
+  WALRUS_CO_ASSIGN(const std::string sort, exchange.parameters.choice("sort", {"bytes", "rate"}));
+  query.mutable_connections()->set_by_rate(sort == "rate");
+  auto answers = co_await exchange.context.stats.ask_all(query);
+  const auto lacks_rates = [](const stats::Answer& answer) {
+    return !answer.connections().empty() && !answer.connections(0).has_received_per_second();
+  };
+  if (sort == "rate" && std::ranges::any_of(std::views::values(answers), lacks_rates)) {
+    co_await io::delay(exchange.context.loop, 2 * stats::ConnectionRates::kMinInterval);
+    answers = co_await exchange.context.stats.ask_all(query);
+  }
   std::vector<std::pair<NodeId, const stats::Connection*>> found;
   std::uint64_t total = 0;
   for (const auto& [node, answer] : answers) {
@@ -158,7 +165,7 @@ Handled list_connections(Exchange& exchange) {
     for (const stats::Connection& connection : answer.connections()) found.emplace_back(node, &connection);
   }
   std::ranges::sort(found, std::greater(),
-                    [](const auto& one) { return one.second->received_bytes() + one.second->sent_bytes(); });
+                    [&](const auto& one) { return stats::load_of(*one.second, query.connections()); });
   Json rows = Json::array();
   for (const auto& [node, connection] : page.in(found)) {
     rows.push_back(connection_json(node, *connection, exchange.viewer()));
@@ -169,12 +176,9 @@ Handled list_connections(Exchange& exchange) {
 }
 
 Handled close_connection(Exchange& exchange) {
-  WALRUS_CO_ASSIGN(const NodeId node, node_in_path(exchange));
+  WALRUS_CO_ASSIGN(const NodeId node, known_node_in_path(exchange));
   WALRUS_CO_ASSIGN(const std::uint64_t id,
                    protocol::number_of({.name = "the connection", .value = exchange.name}, 1, UINT64_MAX));
-  if (exchange.context.metadata.view()->find_node(node) == nullptr) {
-    co_return fail(ErrorCode::kNotFound, fmt::format("there is no node {}", node));
-  }
   stats::Query query;
   query.set_close_connection(id);
   AuditAtEnd audit(exchange.call());  // the closed connection may be this one

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -198,6 +199,22 @@ Handled list_groups(Exchange& exchange) {
   for (const stats::GroupFigures* group : page.in(found)) rows.push_back(group_json(*view, *group));
   co_return json_response(
       {{"groups", std::move(rows)}, {"total", found.size()}, {"coverage", stats::coverage_json(*view, *figures)}});
+}
+
+Handled list_topics_of_group(Exchange& exchange) {
+  const admin::Call call = exchange.call();
+  WALRUS_CO_ASSIGN(const metadata::ViewPtr view, co_await admin::current_view(call, access::Action::kListTopics));
+  const metadata::ConsumerGroupPtr of_kafka = metadata::find_consumer_group(*view, exchange.name);
+  std::set<std::string> topics;
+  for (const auto& [name, partition] : view->partitions()) {
+    const bool is_read = view->groups(*partition)->contains(exchange.name) ||
+                         (of_kafka && std::ranges::binary_search(*of_kafka->topics, partition->id));
+    if (is_read && exchange.viewer().sees(partition->topic->name)) topics.insert(partition->topic->name);
+  }
+  if (!call.may_see_group(exchange.name) || (topics.empty() && !of_kafka)) {
+    co_return fail(ErrorCode::kNotFound, "there is no group of this name");
+  }
+  co_return json_response({{"name", exchange.name}, {"topics", topics}});
 }
 
 Handled get_group(Exchange& exchange) {

@@ -15,6 +15,8 @@
 namespace walrus::http {
 namespace {
 
+constexpr std::size_t kShortIdDigits = 8;
+
 Json single_sign_on_json(const access::IdentityProvider* provider) {
   if (provider == nullptr) return nullptr;
   const Result<std::string> url = provider->sign_in_url();
@@ -39,6 +41,7 @@ Handled get_login(Exchange& exchange) {
   const auto may = [&](Operation operation) {
     return authorizer.may(*exchange.caller, operation, metadata::Resource::kCluster, metadata::kClusterName);
   };
+  const std::string& name = exchange.context.cluster_name;
   const std::span<const std::string> groups = exchange.caller->client().groups;
   const std::span<const std::string> known = metadata::known_groups(groups);
   co_return json_response(
@@ -53,6 +56,8 @@ Handled get_login(Exchange& exchange) {
        {"may_describe_cluster", may(Operation::kDescribe)},
        {"may_alter_cluster", may(Operation::kAlter)},
        {"single_sign_on", single_sign_on_json(exchange.context.access.authenticator.provider)},
+       {"cluster_name",
+        name.empty() ? exchange.context.metadata.view()->cluster_id().hex().substr(0, kShortIdDigits) : name},
        {"node_id", exchange.context.self.value()}});
 }
 

@@ -234,6 +234,15 @@ Handled read_records(Exchange& exchange) {
   co_return json_response(page);
 }
 
+Handled get_schema(Exchange& exchange) {
+  WALRUS_CO_ASSIGN(const std::uint64_t id,
+                   protocol::number_of({.name = "the schema", .value = exchange.name}, 0, UINT32_MAX));
+  WALRUS_CO_TRY(co_await find_topic(exchange, exchange.topic));
+  if (!exchange.context.schema) co_return fail(ErrorCode::kUnsupported, "the node has no --schema-registry-url");
+  WALRUS_CO_ASSIGN(std::string json, co_await exchange.context.schema(static_cast<std::uint32_t>(id)));
+  co_return json_text_response(std::move(json));
+}
+
 Handled read_value(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const Offset offset, protocol::parse_offset(exchange.name));
   WALRUS_CO_ASSIGN(const metadata::PartitionPtr partition, co_await chosen_partition(exchange));

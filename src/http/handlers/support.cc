@@ -9,6 +9,7 @@
 #include "broker/deletion_preview.h"
 #include "metadata/await_barrier.h"
 #include "protocol/name_word.h"
+#include "protocol/words.h"
 
 namespace walrus::http {
 namespace {
@@ -61,6 +62,18 @@ io::Flow<Result<metadata::PartitionPtr>> chosen_partition(Exchange& exchange) {
   if (partitions.size() == 1) co_return partitions.front();
   co_return fail(ErrorCode::kInvalidArgument,
                  fmt::format("the topic has {} partitions; choose one with partition=", partitions.size()));
+}
+
+Result<NodeId> node_in_path(const Exchange& exchange) {
+  WALRUS_ASSIGN(const std::uint64_t id,
+                protocol::number_of({.name = "the node", .value = exchange.node}, 1, UINT32_MAX));
+  return NodeId(id);
+}
+
+Result<NodeId> known_node_in_path(const Exchange& exchange) {
+  WALRUS_ASSIGN(const NodeId node, node_in_path(exchange));
+  if (node == exchange.context.self || exchange.context.metadata.view()->find_node(node) != nullptr) return node;
+  return fail(ErrorCode::kNotFound, fmt::format("there is no node {}", node));
 }
 
 io::Flow<stats::ClusterFiguresPtr> cluster_figures(Exchange& exchange) {

@@ -25,6 +25,8 @@ io::Flow<Result<metadata::TopicPtr>> find_topic(Exchange& exchange, std::string 
 io::Flow<Result<Partitions>> chosen_partitions(Exchange& exchange);
 /// Like chosen_partitions(), but a topic with several partitions needs `partition=`.
 io::Flow<Result<metadata::PartitionPtr>> chosen_partition(Exchange& exchange);
+Result<NodeId> node_in_path(const Exchange& exchange);
+Result<NodeId> known_node_in_path(const Exchange& exchange);
 io::Flow<stats::ClusterFiguresPtr> cluster_figures(Exchange& exchange);
 io::Flow<Result<metadata::ViewPtr>> described_cluster(Exchange& exchange);
 

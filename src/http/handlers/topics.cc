@@ -16,6 +16,8 @@
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
 #include "metadata/state/partitions/topic_settings.h"
+#include "protocol/topic_name.h"
+#include "protocol/typed_position.h"
 
 namespace walrus::http {
 namespace {
@@ -148,6 +150,23 @@ Handled delete_topic(Exchange& exchange) {
   WALRUS_CO_TRY(co_await exchange.context.changes.run(admin::delete_topic(call, deletion, exchange.context.loop)));
   if (call.validate_only) co_return co_await preview_response(exchange, call);
   co_return no_content();
+}
+
+Handled restore_topic(Exchange& exchange) {
+  const std::string new_name = exchange.parameters.text("as").value_or("");
+  if (!new_name.empty() && !protocol::valid_topic_name(new_name)) co_return fail(ErrorCode::kInvalidTopicName);
+  std::int64_t at_ms = 0;
+  if (const auto at = exchange.parameters.text("at")) {
+    WALRUS_CO_ASSIGN(at_ms, protocol::parse_typed_time(*at));
+  }
+  const admin::Call call = exchange.call();
+  WALRUS_CO_TRY(co_await admin::current_view(call, access::Action::kAlterCluster));
+  if (!exchange.context.restore) co_return fail(ErrorCode::kRefused, "this node has no --bucket");
+  AuditAtEnd audit(call);
+  const Result<std::string> reply = co_await exchange.context.restore(exchange.topic, new_name, at_ms);
+  audit.set_outcome(reply ? Status() : fail(reply.error()));
+  WALRUS_CO_TRY(reply);
+  co_return json_response(api::restored_json(*reply));
 }
 
 Handled get_defaults(Exchange& exchange) {

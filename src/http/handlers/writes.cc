@@ -38,6 +38,8 @@ class TopicWrite {
         partitions_(std::move(partitions)),
         keyless_(exchange.context.loop.random() % partitions_.size()) {}
 
+  bool stamps_records() const { return partitions_.front()->topic->options.log_append_time; }
+
   Status add(const NewRecord& record) {
     if (!record.key && partitions_.front()->topic->options.compacted) {
       return fail(ErrorCode::kInvalidArgument, "a record needs a key, since the topic has cleanup.policy=compact");
@@ -136,13 +138,14 @@ io::Flow<Status> add_lines(Exchange& exchange, TopicWrite& write) {
     co_return fail(ErrorCode::kInvalidArgument, "in application/x-ndjson each line has its own key and headers");
   }
   WALRUS_CO_ASSIGN(const std::string text, to_utf8(std::exchange(exchange.request.body, {})));
+  WALRUS_CO_ASSIGN(const bool keeps_times, exchange.parameters.flag("keep_times"));
   std::string_view rest = text;
   for (std::size_t number = 1; !rest.empty(); ++number) {
     if (number > kMaxLines) co_return fail(ErrorCode::kTooLarge, fmt::format("a body has at most {} lines", kMaxLines));
     if (number % kLinesPerTurn == 0) co_await io::delay(exchange.context.loop, io::Duration(0));
     const std::string_view line = protocol::take_until(rest, '\n');
     if (line.find_first_not_of(" \t\r") == std::string_view::npos) continue;
-    const Result<NewRecord> record = parse_record(line);
+    const Result<NewRecord> record = parse_record(line, keeps_times && !write.stamps_records());
     const Status added = record ? write.add(*record) : fail(record.error());
     if (!added) co_return fail(added.error().code, fmt::format("line {}: {}", number, added.error().detail));
   }

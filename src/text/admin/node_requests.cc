@@ -32,6 +32,7 @@ std::string nodes_json(const metadata::ViewPtr& view) {
     list.push_back({{"node_id", id.value()},
                     {"peer_address", node.peer_address},
                     {"client_address", node.client_address},
+                    {"kafka_address", node.kafka_address},
                     {"state", state_name(node.state)},
                     {"trouble", metadata::reason_of(node.degradation)},
                     {"draining", node.draining},

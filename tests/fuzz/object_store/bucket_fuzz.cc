@@ -5,7 +5,7 @@
 #include "backup/format/restore.h"
 #include "backup/format/upload_index.h"
 #include "base/assert.h"
-#include "cli/import.h"
+#include "cli/json_lines.h"
 #include "object_store/open.h"
 #include "object_store/refusal.h"
 #include "object_store/s3.h"

@@ -110,7 +110,8 @@ std::string write_out(const protocol::Request& request) {
       return "FENCE " + topic + " " + std::to_string(request.get<protocol::Token>().value);
     case protocol::Verb::kHello:
       return "HELLO" + (hello.max_frame_bytes == 0 ? "" : " max_frame=" + std::to_string(hello.max_frame_bytes)) +
-             (hello.nulls ? " nulls=" + std::to_string(static_cast<int>(*hello.nulls)) : "");
+             (hello.nulls ? " nulls=" + std::to_string(static_cast<int>(*hello.nulls)) : "") +
+             (hello.null_headers ? " null_headers=" + std::to_string(static_cast<int>(*hello.null_headers)) : "");
     case protocol::Verb::kProducer:
       return "PRODUCER " + std::string(request.name) +
              (before.id.value() == 0 ? "" : fmt::format(" after={}:{}", before.id, before.epoch));
@@ -122,6 +123,8 @@ std::string write_out(const protocol::Request& request) {
       return "METRICS";
     case protocol::Verb::kTransactions:
       return "TRANSACTIONS";
+    case protocol::Verb::kApi:
+      return "API " + std::string(request.payload);
     case protocol::Verb::kMirrors:
       return "MIRRORS " + std::string(request.payload);
     case protocol::Verb::kMirror:
@@ -216,7 +219,7 @@ void check_request(std::string_view text) {
   std::string_view rest = bytes;
   WALRUS_ASSERT(protocol::unpack(*request, rest) == *request && rest.empty());
   if (request->topic.empty()) {
-    WALRUS_ASSERT((request->verb >= protocol::Verb::kMetrics && request->verb <= protocol::Verb::kRevoke &&
+    WALRUS_ASSERT((request->verb >= protocol::Verb::kMetrics && request->verb <= protocol::Verb::kApi &&
                    request->verb != protocol::Verb::kDescribe) ||
                   request->verb == protocol::Verb::kProducer || request->verb == protocol::Verb::kHello);
     return;

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "base/units.h"
 #include "server/file_budget.h"
 #include "server/setting_parsers.h"
 
@@ -56,11 +57,11 @@ TEST(SizedSettings, NameTheMinimum) {
 TEST(ParseSize, TakesSizesAsPeopleTypeThem) {
   for (const char* text :
        {"536870912", "536_870_912", "512MiB", "512 MiB", "512Mi", "512m", "0.5G", "524288k", "536870912B"}) {
-    EXPECT_EQ(parsers::parse_size(text).value_or(0), 512 * kMiB) << text;
+    EXPECT_EQ(parse_size(text).value_or(0), 512 * kMiB) << text;
   }
-  EXPECT_EQ(parsers::parse_size("1.5GB").value_or(0), 1'500'000'000U);
+  EXPECT_EQ(parse_size("1.5GB").value_or(0), 1'500'000'000U);
   for (const char* text : {"", "G", "-1", "1,5G", "1e9", "inf", "nan", "50%", "1 gig", "1GG", "99999999999T"}) {
-    EXPECT_FALSE(parsers::parse_size(text)) << text;
+    EXPECT_FALSE(parse_size(text)) << text;
   }
 }
 

@@ -55,6 +55,7 @@ const std::map<Verb, std::string>& requests() {
                                                   {Verb::kRestore, "RESTORE logs at=1"},
                                                   {Verb::kCheckpoint, "CHECKPOINT"},
                                                   {Verb::kScrub, "SCRUB"},
+                                                  {Verb::kApi, "API GET /v1/topics"},
                                                   {Verb::kNodes, "NODES"},
                                                   {Verb::kDrain, "DRAIN 1"},
                                                   {Verb::kTransactions, "TRANSACTIONS"},

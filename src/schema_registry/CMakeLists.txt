@@ -1,0 +1,1 @@
+walrus_module(schema_registry COLD PUBLIC walrus_base PRIVATE walrus_http_client walrus_security nlohmann_json::nlohmann_json)
