@@ -1,4 +1,5 @@
-walrus_module(cli COLD PUBLIC walrus_client PRIVATE walrus_base walrus_health walrus_settings walrus_security walrus_protocol walrus_client_batches walrus_metadata walrus_backup_format walrus_embedded CLI11::CLI11 nlohmann_json::nlohmann_json PkgConfig::EDIT)
+walrus_module(cli COLD PUBLIC walrus_client walrus_record_json PRIVATE walrus_base walrus_health walrus_settings walrus_security walrus_protocol walrus_client_batches walrus_metadata walrus_backup_format walrus_embedded
+  walrus_http_client walrus_schema_registry CLI11::CLI11 PkgConfig::EDIT)
 add_executable(walrus-cli main.cc)
 target_link_libraries(walrus-cli PRIVATE walrus_cli)
 walrus_compile_as(walrus-cli cold)

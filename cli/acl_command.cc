@@ -1,7 +1,7 @@
 #include "cli/acl_command.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <iterator>
@@ -9,7 +9,9 @@
 
 #include "base/standard_streams.h"
 #include "base/text_encoding.h"
+#include "cli/changes.h"
 #include "cli/console.h"
+#include "cli/listed_acls.h"
 #include "cli/one_off.h"
 #include "cli/table.h"
 #include "client/answer.h"
@@ -18,34 +20,6 @@
 
 namespace walrus::cli {
 namespace {
-
-using Json = nlohmann::json;
-
-struct ListedAcl {
-  std::string user;
-  bool deny = false;
-  std::string operation;
-  std::string resource;
-  bool prefixed = false;
-  std::string name;
-  std::string host;
-
-  friend auto operator<=>(const ListedAcl&, const ListedAcl&) = default;
-};
-using ListedAcls = std::vector<ListedAcl>;
-
-/// Parses the reply to RIGHTS.
-std::optional<ListedAcls> parse_listed_acls(const std::string& reply) {
-  const Json json = Json::parse(reply, nullptr, false);
-  if (!json.is_array()) return std::nullopt;
-  ListedAcls acls;
-  for (const Json& acl : json) {
-    const auto text = [&acl](const char* field) { return acl.value(field, std::string()); };
-    acls.push_back({text("user"), acl.value("deny", false), text("operation"), text("resource"),
-                    acl.value("prefixed", false), text("resource") == "cluster" ? "" : text("name"), text("host")});
-  }
-  return acls;
-}
 
 std::string acl_table(const ListedAcls& acls) {
   std::vector<TableRow> rows{{"USER", "MAY", "OPERATION", "RESOURCE", "NAME", "FROM"}};
@@ -66,8 +40,7 @@ ExitStatus list_acls(client::Connection& connection, bool as_json) {
 /// The ACLs of the user in any spelling, of certificates with that name, and of everybody. Nothing if they cannot be
 /// listed, as after callers have removed their own.
 std::optional<ListedAcls> acls_concerning(client::Connection& connection, std::string_view typed) {
-  constexpr std::string_view kUserType = "User:";
-  const std::string_view user = typed.substr(typed.starts_with(kUserType) ? kUserType.size() : 0);
+  const std::string user = typed_user(typed);
   std::optional<ListedAcls> acls = parse_listed_acls(ask(connection, "RIGHTS").value_or(""));
   if (!acls) return acls;
   std::erase_if(*acls, [&](const ListedAcl& acl) {
@@ -98,6 +71,23 @@ void show_acls(std::string_view heading, ListedAcls acls) {
   print_stderr("{}:\n{}{}", heading, printable(acl_table(acls)), more);
 }
 
+std::vector<Change> acl_changes(Change::Kind kind, const ListedAcls& with, const ListedAcls& without) {
+  std::vector<Change> changes;
+  for (const ListedAcl& acl : with) {
+    if (!std::ranges::binary_search(without, acl)) changes.push_back({kind, acl.text()});
+  }
+  return changes;
+}
+
+ExitStatus add_acls(client::Connection& connection, const AclCommandOptions& options, const std::string& request) {
+  const std::optional<ListedAcls> before = acls_concerning(connection, options.user);
+  if (const auto added = ask(connection, request); !added) return report(added.error(), RequestKind::kOther, {});
+  const std::optional<ListedAcls> after = acls_concerning(connection, options.user);
+  if (!before || !after) return options.json ? print_json({{"changes", nullptr}}) : print_reply("OK");
+  return print_changes(acl_changes(Change::Kind::kCreated, *after, *before), options.json, "the ACL exists already",
+                       "OK");
+}
+
 /// Compares the ACLs before and after, since the reply does not list them, and an older node replies OK in any case.
 ExitStatus remove_acls(client::Connection& connection, const AclCommandOptions& options, const std::string& request) {
   const std::optional<ListedAcls> before = acls_concerning(connection, options.user);
@@ -111,7 +101,12 @@ ExitStatus remove_acls(client::Connection& connection, const AclCommandOptions& 
   if (!is_ok || (before && before == after)) {
     print_error(fmt::format("nothing was removed: {} has no such ACL", options.user));
     show_acls("These ACLs exist", after.value_or(ListedAcls()));
+    if (options.json) print_changes({}, true, {});
     return options.if_exists ? ExitStatus::kOk : ExitStatus::kRefused;
+  }
+  if (options.json) {
+    return before && after ? print_changes(acl_changes(Change::Kind::kDeleted, *before, *after), true, {})
+                           : print_json({{"changes", nullptr}});
   }
   if (before && after) {
     ListedAcls removed;
@@ -134,12 +129,11 @@ ExitStatus run_acl(client::Connection& connection, const AclCommandOptions& opti
       fmt::format("{} {}", options.action == Action::kAdd ? "GRANT" : "REVOKE", protocol::name_word(options.user));
   if (options.deny) request += " deny=1";
   if (!options.host.empty()) request += " host=" + options.host;
-  if (!options.operations.empty()) request += " " + options.operations;
+  if (!options.operations.empty()) request += fmt::format(" {}", fmt::join(typed_operations(options.operations), ","));
   if (!options.resource.empty()) request += " " + options.resource.front();
   if (options.resource.size() > 1) request += "=" + protocol::name_word(options.resource[1]);
-  if (options.action == Action::kRemove) return remove_acls(connection, options, request);
-  const auto added = ask(connection, request);
-  return added ? print_text("OK\n") : report(added.error(), RequestKind::kOther, {});
+  return options.action == Action::kRemove ? remove_acls(connection, options, request)
+                                           : add_acls(connection, options, request);
 }
 
 }  // namespace walrus::cli

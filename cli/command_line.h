@@ -5,16 +5,22 @@
 #include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "cli/acl_command.h"
+#include "cli/apply/commands.h"
 #include "cli/bucket_command.h"
+#include "cli/client_command.h"
 #include "cli/export.h"
 #include "cli/group_command.h"
 #include "cli/inspect.h"
 #include "cli/mirror_command.h"
 #include "cli/node_command.h"
+#include "cli/on_call.h"
 #include "cli/produce.h"
+#include "cli/quota_command.h"
 #include "cli/reading.h"
+#include "cli/redrive.h"
 #include "cli/scrub.h"
 #include "cli/status.h"
 #include "cli/top.h"
@@ -51,7 +57,15 @@ enum class Command : std::uint8_t {
   kGroup,
   kUser,
   kAcl,
-  kTail
+  kTail,
+  kRedrive,
+  kQuota,
+  kClient,
+  kApply,
+  kDump,
+  kLogLevel,
+  kSupportBundle,
+  kCheck,
 };
 
 struct CommandLine {
@@ -75,9 +89,19 @@ struct CommandLine {
   UserCommandOptions users{};
   AclCommandOptions acls{};
   ReadingOptions reading{};  ///< tail and consume
+  RedriveOptions redrive{};
+  QuotaOptions quotas{};
+  ClientOptions clients{};
+  ApplyOptions apply{};
+  OnCallOptions on_call{};
 };
 
 /// The parsed arguments; or an exit status when nothing is left to do: help, the version or an error has been printed.
 std::variant<CommandLine, int> parse_command_line(int argc, const char* const* argv);
+/// For a line of the shell, which has its connection already.
+std::variant<CommandLine, int> parse_command_line(const std::vector<std::string>& words,
+                                                  const client::Options& connection);
+
+ExitStatus run_command(const CommandLine& line);
 
 }  // namespace walrus::cli

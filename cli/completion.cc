@@ -48,7 +48,7 @@ void add_cases(const CLI::App& app, const std::string& path, const std::vector<c
   std::vector<std::string> names;
   for (const CLI::Option* option : positionals_of(app)) {
     const std::string name = option->get_name(true);
-    names.push_back(name == "topic" || name == "group" ? name : "-");
+    names.push_back(name == "topic" || name == "group" ? name : name == "of_topic" ? "group" : "-");
   }
   cases += fmt::format("    \"{}\") verbs=\"{}\"; flags=\"{}\"; valued=\"{}\"; names=({}) ;;\n", path,
                        fmt::join(commands, " "), fmt::join(flags, " "), fmt::join(valued, " "), fmt::join(names, " "));
@@ -65,7 +65,7 @@ _walrus_cli_names() { # topic, or group TOPIC: of the cluster that the line name
   ask+=(--timeout 1)
   [ -z "$address" ] || ask+=(--addr "$address")
   [ -z "$profile" ] || ask+=(--profile "$profile")
-  if [ "$1" = topic ]; then ask+=(topic list); else ask+=(group list "$2"); fi
+  if [ "$1" = topic ]; then ask+=(topic list); else ask+=(group list ${2:+"$2"}); fi
   "${ask[@]}" 2>/dev/null </dev/null | awk 'NR > 1 { print $1 }'
 }
 _walrus_cli() {
@@ -112,6 +112,7 @@ _walrus_cli() {
   word="${typed[last]}"
   if [ -n "$asked_for" ]; then
     [[ "$asked_for" != --group && "$asked_for" != -g ]] || kind=group
+    [[ "$asked_for" != --topic && "$asked_for" != -t ]] || kind=topic
   elif [[ "$word" == --group=* ]]; then
     kind=group lead=--group=
   elif [[ "$word" != -* ]] && ((given < ${#names[@]})); then
@@ -149,9 +150,11 @@ std::string roff(std::string_view text) {
 
 void add_options(const CLI::App& app, std::string& page) {
   for (const CLI::Option* option : positionals_of(app)) {
+    if (option->get_group().empty()) continue;
     page += fmt::format(".TP\n\\fI{}\\fR\n{}\n", roff(option->get_name(true)), roff(option->get_description()));
   }
   for (const CLI::Option* option : options_of(app)) {
+    if (option->get_group().empty()) continue;
     page += fmt::format(".TP\n\\fB{}\\fR\n{}\n", roff(fmt::format("{}", fmt::join(flags_of(*option), ", "))),
                         roff(option->get_description()));
   }
@@ -159,6 +162,7 @@ void add_options(const CLI::App& app, std::string& page) {
 
 void add_commands(const CLI::App& app, const std::string& path, std::string& page) {
   for (const CLI::App* command : commands_of(app)) {
+    if (command->get_group().empty()) continue;
     const std::string name = path.empty() ? command->get_name() : path + " " + command->get_name();
     page += fmt::format(".SS {}\n{}\n", roff(name), roff(command->get_description()));
     add_options(*command, page);

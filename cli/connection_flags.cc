@@ -53,8 +53,10 @@ void add_connection_flags(CLI::App& app, ConnectionFlags& flags) {
     return app.add_option_function<std::string>(name, [&given](const auto& value) { given = value; }, description);
   };
   add("--addr", flags.given.addresses,
-      "HOST:PORT of a node; a comma-separated list is tried in order (or set WALRUS_ADDR)")
+      "HOST:PORT of a node's --client-port, not of its Kafka port; a comma-separated list is tried in order (or set "
+      "WALRUS_ADDR)")
       ->default_str(kDefaultAddress);
+  add("--bootstrap-server", flags.given.addresses, "")->group(kHidden)->excludes("--addr");
   app.add_option("--profile", flags.profile,
                  "read defaults for these flags from ~/.config/walrus/NAME.toml (or set WALRUS_PROFILE)")
       ->check(reject_empty);
@@ -68,10 +70,15 @@ void add_connection_flags(CLI::App& app, ConnectionFlags& flags) {
   add("--mechanism", flags.given.mechanism, "SCRAM-SHA-256 (default) or SCRAM-SHA-512");
   add("--token-file", flags.given.token_file,
       "log in with the OAuth token in this file; turns TLS on (or set WALRUS_TOKEN_FILE)");
-  app.add_option("--timeout", flags.timeout_seconds, "seconds to wait for a reply")
+  app.add_option("--timeout", flags.timeout_seconds, "how long to wait for a reply, in seconds or with a unit")
+      ->transform([](const std::string& text) {
+        const Result<std::uint64_t> ms = parse_duration_ms(text);
+        return ms ? std::to_string(static_cast<double>(*ms) / 1'000) : text;
+      })
       ->check(CLI::Range(0.001, 86'400.0))
       ->capture_default_str();
   app.add_option("--max-frame-bytes", flags.max_frame_bytes, "max request size; above 65536 it is negotiated")
+      ->transform(with_unit(Unit::kBytes))
       ->check(CLI::Range(std::size_t{64}, limits::kMaxSkippedFrameBytes))
       ->capture_default_str();
 }

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <poll.h>
 #include <unistd.h>
+#include <utility>
 
 #include "base/standard_streams.h"
 
@@ -41,7 +42,10 @@ std::string advice_for(const client::Error& error, RequestKind kind, std::string
     return fmt::format("To cancel that: walrus-cli topic restore {}", topic.substr(0, topic.rfind('#')));
   if (error.text.starts_with("topic not found")) {
     return kind == RequestKind::kOther ? "The topics that there are: walrus-cli topic list"
-                                       : fmt::format("Create it with: walrus-cli register {}", topic);
+                                       : fmt::format("Create it with: walrus-cli topic create {}", topic);
+  }
+  if (error.text.starts_with("not allowed") && error.text.contains(" has no right to ")) {
+    return "No ACL allows it, or one denies it. An administrator sees them with: walrus-cli acl list";
   }
   if (client::is_transient(error.text)) {
     if (topic.empty()) return "The cluster is not ready for this yet. Try again in a moment.";
@@ -51,6 +55,19 @@ std::string advice_for(const client::Error& error, RequestKind kind, std::string
     return fmt::format("Look before you repeat it: walrus-cli state {}", topic);
   }
   return {};
+}
+
+/// Some replies name verbs of the text protocol, which the user of a command has not typed.
+std::string in_command_words(std::string text) {
+  constexpr std::pair<std::string_view, std::string_view> kWords[] = {
+      {", SEEK and FORGET work", ". group reset and group delete work"},
+      {"LEASE gives its records", "its workers lease its records"},
+      {"GET cannot name partition 0 alone: READ it with the group _shared",
+       "get cannot name partition 0 alone: use consume --partition 0"}};
+  for (const auto& [verbs, words] : kWords) {
+    if (const std::size_t at = text.find(verbs); at != std::string::npos) text.replace(at, verbs.size(), words);
+  }
+  return text;
 }
 
 std::string unknown_outcome(RequestKind kind, std::string_view topic) {
@@ -73,11 +90,12 @@ std::string explain(const client::Error& error, RequestKind kind, std::string_vi
   const bool from_server = error.kind == client::ErrorKind::kServer || error.text.starts_with("outcome unknown");
   if (from_server) {
     const std::string advice = advice_for(error, kind, topic);
-    return "ERR " + error.text + (advice.empty() ? "" : "\n" + advice);
+    return "ERR " + in_command_words(error.text) + (advice.empty() ? "" : "\n" + advice);
   }
   std::string text = "walrus-cli: " + error.text + ".";
   switch (error.kind) {
     case client::ErrorKind::kCannotConnect:
+      if (error.text.contains("wrong port")) return text;
       return text +
              " Is walrusd running there, with this as its client port? In a clone of the source, ./dev run starts a "
              "cluster.";
@@ -100,6 +118,7 @@ std::string explain(const client::Error& error, RequestKind kind, std::string_vi
 }
 
 ExitStatus exit_status_of(const client::Error& error) {
+  if (error.text.starts_with("wrong port")) return ExitStatus::kUnreachable;
   switch (error.kind) {
     case client::ErrorKind::kInvalidRequest:
       return ExitStatus::kUsage;

@@ -16,7 +16,7 @@ void print_error(std::string_view message);
 /// The kind of a failed request, for the advice at the end of its error.
 enum class RequestKind { kWrite, kRead, kOther };
 
-/// The error as one or two lines for stderr. An ERR of the server comes first, unchanged and on its own line.
+/// The error as one or two lines for stderr. An ERR of the server comes first, on its own line.
 std::string explain(const client::Error& error, RequestKind kind, std::string_view topic);
 ExitStatus exit_status_of(const client::Error& error);
 

@@ -31,7 +31,8 @@ class Consumer {
         options_(options),
         wanted_(options.max.value_or(std::numeric_limits<std::uint64_t>::max())),
         progress_(options.summary),
-        output_(stop_, kMaxUnreadBytes) {}
+        output_(stop_, kMaxUnreadBytes),
+        lines_(connection, options.topic, options.lines) {}
 
   ExitStatus run() {
     while (!finished()) {
@@ -47,7 +48,7 @@ class Consumer {
     const bool done = options_.follow || taken_ == wanted_ || at_end_;
     if (status_ == ExitStatus::kOk && stop_.requested() && !done) status_ = ExitStatus::kInterrupted;
     print_summary();
-    return status_;
+    return lines_.outcome(status_);
   }
 
  private:
@@ -81,7 +82,7 @@ class Consumer {
     at_end_ = false;
     empty_ = 0;
     for (const client::Record& record : *records) {
-      output_.add(value_text(record, options_.nulls), record.offset, partition_);
+      output_.add(lines_.line_of(record, partition_, partitions_).value_or(""), record.offset, partition_);
     }
     output_.flush();  // before more is consumed
     taken_ += records->size();
@@ -149,6 +150,7 @@ class Consumer {
   StopSignal stop_;
   Progress progress_;
   RecordOutput output_;
+  RecordLines lines_;
 
   std::uint64_t taken_ = 0;       // records received; ≤ wanted_
   std::uint64_t next_ = 0;        // offset after the last received record; 0: not known

@@ -31,11 +31,12 @@ void add_backup_commands(CLI::App& app, CommandLine& line) {
 
   auto* bucket = app.add_subcommand("bucket", "the backup in a bucket: list, check, checkpoint");
   bucket->require_subcommand(1)->ignore_case();
-  auto* list = bucket->add_subcommand("list", "print the timelines and their checkpoints");
+  auto* list = bucket->add_subcommand("list", "print the timelines and their checkpoints")->alias("ls");
   auto* check = bucket->add_subcommand("check", "prove that every checkpoint can be restored; exit with 1 if not");
   auto* checkpoint = bucket->add_subcommand(
       "checkpoint", "have the cluster take a checkpoint now, and wait until it is complete; exit with 1 if it is not");
   checkpoint->add_option("--wait", line.bucket.wait_seconds, "seconds to wait at most (300)")
+      ->transform(with_unit(Unit::kSeconds))
       ->check(CLI::Range(1U, protocol::CheckpointWait::kMaxMs / 1'000));
   bucket->callback(
       [&line, checkpoint] { line.command = checkpoint->parsed() ? Command::kCheckpoint : Command::kBucket; });

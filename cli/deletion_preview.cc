@@ -6,14 +6,13 @@
 
 #include <chrono>
 #include <cstdint>
-#include <iostream>
-#include <unistd.h>
 
 #include "base/standard_streams.h"
 #include "base/text_encoding.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/progress.h"
+#include "cli/question.h"
 #include "client/answer.h"
 
 namespace walrus::cli {
@@ -46,7 +45,7 @@ std::string topic_loss_text(const nlohmann::json& topic) {
 
 void add_preview_flags(CLI::App& command, PreviewOptions& options) {
   command.add_flag("--dry-run", options.dry_run, "only print which records this would delete");
-  command.add_flag("--yes", options.yes, "do not ask for confirmation");
+  command.add_flag("--yes,-y", options.yes, "do not ask for confirmation");
 }
 
 std::string preview_text(const std::string& json) {
@@ -63,13 +62,21 @@ std::string preview_text(const std::string& json) {
   return printable(text);
 }
 
-bool announce_deletions(client::Connection& connection, const std::string& request) {
+ExitStatus print_preview(const std::string& json, bool as_json) {
+  if (as_json) return print_reply(json);
+  const std::string text = preview_text(json);
+  return print_text(text.empty() ? "This deletes none of the present records.\n" : text);
+}
+
+client::Result<std::string> preview_request(client::Connection& connection, const std::string& request) {
   const auto reply = ask(connection, "PREVIEW " + request, kCountingTime);
-  if (!reply && reply.error().kind == client::ErrorKind::kServer && !client::is_transient(reply.error().text)) {
-    return false;
-  }
-  const std::string text =
-      reply ? preview_text(*reply) : fmt::format("What this deletes is unknown: {}.\n", reply.error().text);
+  if (reply) return preview_text(*reply);
+  if (reply.error().kind == client::ErrorKind::kServer && !client::is_transient(reply.error().text)) return reply;
+  return fmt::format("What this deletes is unknown: {}.\n", reply.error().text);
+}
+
+bool announce_deletions(client::Connection& connection, const std::string& request) {
+  const std::string text = preview_request(connection, request).value_or("");
   print_stderr("{}", text);
   return !text.empty();
 }
@@ -79,14 +86,11 @@ std::optional<ExitStatus> confirm_deletions(client::Connection& connection, cons
   if (options.dry_run) {
     const auto reply = ask(connection, "PREVIEW " + request, kCountingTime);
     if (!reply) return report(reply.error(), RequestKind::kOther, topic);
-    const std::string text = preview_text(*reply);
-    return print_text(text.empty() ? "This deletes none of the present records.\n" : text);
+    return print_preview(*reply, options.json);
   }
-  if (options.yes || ::isatty(STDIN_FILENO) == 0 || ::isatty(STDERR_FILENO) == 0) return std::nullopt;
-  if (!announce_deletions(connection, request)) return std::nullopt;
-  std::cerr << "Go on in the cluster at " << connection.address() << "? [y/N] ";
-  std::string typed;
-  if (std::getline(std::cin, typed) && (typed.starts_with('y') || typed.starts_with('Y'))) return std::nullopt;
+  if (options.yes || !is_interactive() || !announce_deletions(connection, request) || agrees_to(connection, "Go on")) {
+    return std::nullopt;
+  }
   return report(ExitStatus::kRefused, "nothing was changed");
 }
 

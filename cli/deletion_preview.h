@@ -16,12 +16,17 @@ namespace walrus::cli {
 struct PreviewOptions {
   bool dry_run = false;
   bool yes = false;
+  bool json = false;  ///< for the result of a dry run
 };
 void add_preview_flags(CLI::App& command, PreviewOptions& options);
 
 /// The JSON of PREVIEW as text; empty if nothing is deleted.
 std::string preview_text(const std::string& json);
-/// Prints on stderr what `request` would delete. False if it deletes nothing, or will be refused.
+/// The result of a dry run.
+ExitStatus print_preview(const std::string& json, bool as_json);
+/// What `request` would delete; empty if nothing. An error if it will be refused.
+client::Result<std::string> preview_request(client::Connection& connection, const std::string& request);
+/// Prints that on stderr. False if it deletes nothing, or will be refused.
 bool announce_deletions(client::Connection& connection, const std::string& request);
 
 /// Nothing if `request` is to be sent; otherwise the status with which the command ends. Only a terminal is asked, so

@@ -11,7 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/text_encoding.h"
 #include "cli/console.h"
 #include "cli/missing_offsets.h"
 #include "cli/node_directory.h"
@@ -20,7 +19,7 @@
 #include "io/posix_disk.h"
 #include "metadata/service/stored_view.h"
 #include "metadata/state/transactions/transactions.h"
-#include "security/base64.h"
+#include "record_json/record.h"
 #include "storage/layout.h"
 #include "storage/offline_reader.h"
 #include "storage/plain_batch.h"
@@ -29,15 +28,6 @@
 
 namespace walrus::cli {
 namespace {
-
-/// JSON can hold only text: other bytes go into `<field>_base64`.
-void set_bytes(nlohmann::ordered_json& to, const std::string& field, std::string_view bytes) {
-  if (is_utf8(bytes)) {
-    to[field] = bytes;
-  } else {
-    to[field + "_base64"] = security::to_base64(bytes);
-  }
-}
 
 /// `partition` is null when the metadata does not know the id. `id` is empty when a single file is exported.
 std::string exported_line(const storage::RecordView& record, std::optional<PartitionId> id,
@@ -51,15 +41,11 @@ std::string exported_line(const storage::RecordView& record, std::optional<Parti
   }
   line["offset"] = record.offset.value();
   line["timestamp_ms"] = record.timestamp_ms;
-  if (record.key) set_bytes(line, "key", *record.key);
+  if (record.key) record_json::set_bytes(line, "key", record.key);
   for (const auto& [name, value, is_null] : storage::headers_of(record)) {
-    nlohmann::ordered_json& header = line["headers"].emplace_back();
-    set_bytes(header, "name", name);
-    set_bytes(header, "value", value);
-    if (is_null) header["value"] = nullptr;
+    record_json::add_header(line, name, is_null ? std::nullopt : std::optional(value));
   }
-  set_bytes(line, "value", record.value);
-  if (record.null_value) line["value"] = nullptr;
+  record_json::set_bytes(line, "value", record.null_value ? std::nullopt : std::optional(record.value));
   if (in_doubt) line["transaction"] = "unknown";
   return line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n";
 }

@@ -12,16 +12,15 @@
 #include "base/standard_streams.h"
 #include "base/text_encoding.h"
 #include "cli/console.h"
+#include "cli/group_across_topics.h"
 #include "cli/one_off.h"
 #include "cli/table.h"
-#include "cli/topic_command.h"
+#include "cli/topic_listing.h"
 #include "protocol/name_word.h"
 #include "walrus/client/partitions.h"
 
 namespace walrus::cli {
 namespace {
-
-using OrderedJson = nlohmann::ordered_json;
 
 std::string no_such_group(const GroupCommandOptions& options) {
   return fmt::format("no group {0} reads {1}; all of them: walrus-cli group list {1}", options.group, options.topic);
@@ -114,7 +113,9 @@ ExitStatus forget(client::Connection& connection, const GroupCommandOptions& opt
     if (!reply) return report(reply.error(), RequestKind::kOther, name);
   }
   const bool existed = options.kind.empty() ? kinds.any() : options.kind == "kafka" ? kinds.kafka : kinds.cursor;
-  if (existed) return print_text("OK\n");
+  if (existed)
+    return print_change({Change::Kind::kDeleted, fmt::format("group {} in {}", options.group, options.topic)},
+                        options.json, "OK");
   return report(options.if_exists ? ExitStatus::kOk : ExitStatus::kRefused,
                 "nothing was deleted: " + no_such_group(options));
 }
@@ -204,6 +205,7 @@ std::string group_table(const std::string& json, const std::string& only) {
 }
 
 ExitStatus run_group(client::Connection& connection, const GroupCommandOptions& options) {
+  if (options.is_across_topics) return run_group_across_topics(connection, options);
   if (options.topic.empty()) return list_all(connection, options.json);
   const auto partitions = count_partitions(connection, options.topic);
   if (!partitions) return report(partitions.error(), RequestKind::kOther, options.topic);

@@ -1,8 +1,10 @@
-// walrus-cli group list|describe|seek|delete: the groups of a topic's readers. Main thread.
+// walrus-cli group list, and the commands of earlier versions for a group in one topic. Main thread.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "cli/exit_status.h"
 #include "walrus/client/connection.h"
@@ -12,11 +14,16 @@ namespace walrus::cli {
 struct GroupCommandOptions {
   enum class Action : std::uint8_t { kList, kDescribe, kSeek, kDelete };
   Action action = Action::kList;
-  std::string topic{};     ///< list: empty for all topics
-  std::string group{};     ///< for all but list
-  std::string position{};  ///< seek
-  std::string kind{};      ///< seek, delete: "cursor", "kafka", or empty
-  bool json = false;       ///< list, describe
+  std::string topic{};                ///< list: empty for all topics
+  std::string group{};                ///< for all but list
+  std::string position{};             ///< seek
+  std::string kind{};                 ///< seek, delete: "cursor", "kafka", or empty
+  bool is_across_topics = false;      ///< see group_across_topics.h, which has the following members
+  std::vector<std::string> topics{};  ///< empty: all that the group reads
+  std::optional<std::uint32_t> partition{};
+  std::optional<std::int64_t> shift{};  ///< in place of `position`
+  bool dry_run = false;
+  bool json = false;
   bool if_exists = false;  ///< delete: it is no failure if there is no such group
 };
 

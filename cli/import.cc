@@ -1,7 +1,6 @@
 #include "cli/import.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <atomic>
 #include <cstring>
@@ -10,46 +9,26 @@
 
 #include "base/limits.h"
 #include "cli/console.h"
+#include "cli/json_lines.h"
 #include "cli/line_reader.h"
 #include "cli/one_off.h"
 #include "client/answer.h"
-#include "security/base64.h"
+#include "walrus/client/partitions.h"
 #include "walrus/client/producer.h"
 
 namespace walrus::cli {
 namespace {
 
-constexpr std::size_t kMaxExportedLineBytes = 7 * limits::kMaxRecordBytes;  // JSON may escape a byte as 6 bytes
-
-std::unexpected<Error> wrong_line(std::string why) { return fail(ErrorCode::kInvalidArgument, std::move(why)); }
-
-Result<std::optional<std::string>> bytes_field(const nlohmann::json& object, const std::string& name) {
-  const bool encoded = object.contains(name + "_base64");
-  const auto field = object.find(encoded ? name + "_base64" : name);
-  if (field == object.end() || field->is_null()) return std::nullopt;
-  if (!field->is_string()) return wrong_line(name + " is not a string");
-  if (!encoded) return field->get<std::string>();
-  if (auto bytes = security::from_base64(field->get<std::string>())) return bytes;
-  return wrong_line(name + "_base64 is not base64");
-}
-
 class Importer {
  public:
   Importer(const client::Options& options, std::string topic)
-      : topic_(std::move(topic)),
-        connection_(options),
-        producer_(client::ProducerOptions{.endpoints = options.endpoints,
-                                          .connect_timeout = options.connect_timeout,
-                                          .reply_timeout = options.reply_timeout,
-                                          .max_frame_bytes = options.max_frame_bytes,
-                                          .security = options.security}) {}
+      : topic_(std::move(topic)), connection_(options), producer_(producer_options_for(options)) {}
 
   ExitStatus run() {
-    LineReader lines(STDIN_FILENO, kMaxExportedLineBytes);
+    LineReader lines(STDIN_FILENO, kMaxJsonLineBytes);
     const client::Result<void> read = send_all(lines);
     const client::Result<void> written = producer_.flush();
     fmt::print(stderr, "{} records imported\n", stored_.load());
-    if (null_headers_ > 0) fmt::print(stderr, "{} null values of headers were stored as empty ones\n", null_headers_);
     if (of_unknown_transactions_ > 0) {
       fmt::print(stderr, "{} records had \"transaction\":\"unknown\" and may have been aborted; all readers see them\n",
                  of_unknown_transactions_);
@@ -81,17 +60,11 @@ class Importer {
   client::Result<void> send(const ImportedRecord& from) {
     const std::string& topic = topic_.empty() ? from.topic : topic_;
     if (topic.empty()) return client::invalid_request("the line has no topic: name one with --topic");
-    if (auto there = ensure_partition(topic, from.partition); !there) return there;
-    client::ProducerRecord record{.value = from.value ? *from.value : std::string_view(),
-                                  .key = from.key,
-                                  .null_value = !from.value,
-                                  .timestamp_ms = from.timestamp_ms};
-    for (const auto& [name, value] : from.headers) {
-      record.headers.emplace_back(name, value ? *value : std::string_view());
-      null_headers_ += value ? 0 : 1;
-    }
+    auto partition = static_cast<std::uint32_t>(from.partition.value_or(0));
+    if (auto there = ensure_partition(topic, partition); !there) return there;
+    if (!from.partition && from.key) partition = client::partition_of_key(*from.key, targets_[topic].partitions);
     of_unknown_transactions_ += from.of_unknown_transaction ? 1 : 0;
-    producer_.send(from.partition == 0 ? topic : fmt::format("{}#{}", topic, from.partition), record,
+    producer_.send(client::partition_name(topic, partition), producer_record_of(from),
                    [this](const client::Result<std::uint64_t>& offset) {
                      if (offset) {
                        ++stored_;
@@ -131,7 +104,6 @@ class Importer {
 
   const std::string topic_;
   std::map<std::string, Target> targets_;
-  std::uint64_t null_headers_ = 0;
   std::uint64_t of_unknown_transactions_ = 0;
   std::atomic<std::uint64_t> stored_ = 0;
   std::atomic<bool> failed_ = false;
@@ -139,49 +111,7 @@ class Importer {
   client::Producer producer_;
 };
 
-const char* why_no_record(std::string_view line, const nlohmann::json& json) {
-  if (json.is_object()) return "it has neither value nor value_base64";
-  const auto first = line.find_first_not_of(" \t\r");
-  line = first == line.npos ? "" : line.substr(first, line.find_last_not_of(" \t\r") + 1 - first);
-  if (line.starts_with('[')) return "it begins an array, which jq -c '.[]' turns into lines";
-  if (line.starts_with('#') || line.starts_with('/')) return "JSON has no comments";
-  if (line.ends_with(',') || line.ends_with(",}")) return "it has a trailing comma";
-  if (line.starts_with('{') && !line.ends_with('}')) {
-    return "its object does not end on it; jq -c puts each on one line";
-  }
-  return json.is_discarded() ? "it is not valid JSON" : "it is a single value";
-}
-
 }  // namespace
-
-Result<ImportedRecord> parse_exported_line(std::string_view line) {
-  auto json = nlohmann::json::parse(line, nullptr, false);
-  if (!json.contains("value") && !json.contains("value_base64")) {
-    return wrong_line(fmt::format("the line is not a JSON object with a value: {}", why_no_record(line, json)));
-  }
-  WALRUS_ASSIGN(const auto topic, bytes_field(json, "topic"));
-  ImportedRecord record{.topic = topic.value_or("")};
-  WALRUS_ASSIGN(record.key, bytes_field(json, "key"));
-  WALRUS_ASSIGN(record.value, bytes_field(json, "value"));
-  if (const auto& partition = json["partition"]; !partition.is_null()) {
-    if (!partition.is_number_unsigned() || partition.get<std::uint64_t>() >= limits::kMaxPartitions) {
-      return wrong_line(fmt::format("partition is not a number below {}", limits::kMaxPartitions));
-    }
-    record.partition = partition.get<std::uint32_t>();
-  }
-  if (const auto& time = json["timestamp_ms"]; !time.is_null()) {
-    if (!time.is_number_integer()) return wrong_line("timestamp_ms is not a whole number");
-    record.timestamp_ms = time.get<std::int64_t>();
-  }
-  record.of_unknown_transaction = json["transaction"] == "unknown";
-  for (const auto& header : json["headers"]) {
-    WALRUS_ASSIGN(auto name, bytes_field(header, "name"));
-    WALRUS_ASSIGN(auto value, bytes_field(header, "value"));
-    if (!name) return wrong_line("headers is not a list of objects with name and value");
-    record.headers.emplace_back(*std::move(name), std::move(value));
-  }
-  return record;
-}
 
 ExitStatus run_import(client::Options options, const std::string& topic) {
   options.max_frame_bytes = limits::kMaxSkippedFrameBytes;

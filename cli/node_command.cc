@@ -6,11 +6,11 @@
 #include <algorithm>
 #include <cstdint>
 #include <iostream>
-#include <unistd.h>
 #include <vector>
 
 #include "cli/console.h"
 #include "cli/one_off.h"
+#include "cli/question.h"
 #include "cli/table.h"
 
 namespace walrus::cli {
@@ -62,12 +62,10 @@ std::string effects_of(const client::Result<std::string>& reply, const NodeOptio
 }
 
 bool is_change_confirmed(client::Connection& connection, const NodeOptions& options) {
-  if (options.yes || options.cancel || ::isatty(STDIN_FILENO) == 0 || ::isatty(STDERR_FILENO) == 0) return true;
-  std::cerr << effects_of(connection.nodes(), options)
-            << (options.action == NodeOptions::Action::kDrain ? "Drain" : "Permanently remove") << " node "
-            << options.node << "? [y/N] ";
-  std::string typed;
-  return std::getline(std::cin, typed) && (typed.starts_with('y') || typed.starts_with('Y'));
+  if (options.yes || options.cancel || !is_interactive()) return true;
+  std::cerr << effects_of(connection.nodes(), options);
+  const char* const action = options.action == NodeOptions::Action::kDrain ? "Drain" : "Permanently remove";
+  return agrees_to(connection, fmt::format("{} node {}", action, options.node));
 }
 
 ExitStatus change_node(client::Connection& connection, const NodeOptions& options) {
@@ -90,12 +88,17 @@ ExitStatus change_node(client::Connection& connection, const NodeOptions& option
 std::string node_table(const std::string& json) {
   const Json nodes = Json::parse(json, nullptr, false);
   if (!nodes.is_array()) return json + "\n";
-  std::vector<TableRow> rows{{"NODE", "ADDRESS", "STATE", "VOTES", "LEVEL", "LEADS", "REPLICAS", "RECORDS", "BYTES"}};
+  std::vector<TableRow> rows{
+      {"NODE", "CLI ADDRESS", "STATE", "VOTES", "LEVEL", "LEADS", "REPLICAS", "SEALED RECORDS", "SEALED BYTES"}};
+  const bool kafka = std::ranges::any_of(
+      nodes, [](const Json& node) { return node.is_object() && !node.value("kafka_address", "").empty(); });
+  if (kafka) rows[0].emplace_back("KAFKA ADDRESS");
   const bool racks = std::ranges::any_of(nodes, [](const Json& node) { return node.contains("rack"); });
   if (racks) rows[0].emplace_back("RACK");
   for (const Json& node : nodes) {
     if (!node.is_object()) return json + "\n";
     rows.push_back(row_of(node));
+    if (kafka) rows.back().push_back(node.value("kafka_address", std::string("-")));
     if (racks) rows.back().push_back(node.value("rack", std::string("-")));
   }
   return table_text(rows);

@@ -11,6 +11,7 @@
 #include "cli/console.h"
 #include "cli/progress.h"
 #include "client/answer.h"
+#include "protocol/words.h"
 #include "walrus/client/partitions.h"
 
 namespace walrus::cli {
@@ -31,6 +32,14 @@ client::Result<std::uint32_t> count_partitions(client::Connection& connection, c
   return 1;
 }
 
+client::Result<std::uint64_t> offset_of_position(client::Connection& connection, const std::string& partition,
+                                                 const std::string& position) {
+  if (const auto offset = protocol::parse_number(position)) return *offset;
+  const auto found = client::records_of(connection.call(fmt::format("FETCH {} {} max=1 bytes=1", partition, position)));
+  if (!found) return std::unexpected(found.error());
+  return found->empty() ? found->next_offset() : (*found)[0].offset;
+}
+
 ExitStatus print_text(std::string_view text) {
   if (write_stdout(text)) return ExitStatus::kOk;
   return report(ExitStatus::kRefused, "cannot write to stdout: " + std::generic_category().message(errno));
@@ -39,9 +48,6 @@ ExitStatus print_text(std::string_view text) {
 ExitStatus print_reply(std::string reply) { return print_text(reply += '\n'); }
 
 namespace {
-
-// Covers a key, and the difference between the header of PUT and those of MPUT, APPEND and EXPECT.
-constexpr std::size_t kExtraHeaderBytes = 256;
 
 client::Result<std::string> read_stdin(bool binary, std::size_t limit) {
   std::string bytes;
@@ -89,7 +95,7 @@ client::Error unreadable(const TextDecoder& text) {
 
 client::Error too_long(std::string_view what, std::size_t limit) {
   return {.kind = client::ErrorKind::kInvalidRequest,
-          .text = fmt::format("{} is longer than the {} bytes that fit a frame; --max-frame-bytes allows more", what,
+          .text = fmt::format("{} is longer than the {} bytes that fit a request; --max-frame-bytes allows more", what,
                               with_commas(limit))};
 }
 

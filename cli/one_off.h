@@ -12,12 +12,18 @@
 
 namespace walrus::cli {
 
+/// Covers a key, and the difference between the header of PUT and those of MPUT, APPEND and EXPECT.
+inline constexpr std::size_t kExtraHeaderBytes = 256;
+
 /// Sends a request and returns the payload of the reply, empty for a plain OK. ERR is an error. `wait` is how long the
 /// request asks the server to wait.
 client::Result<std::string> ask(client::Connection& connection, const std::string& request,
                                 std::chrono::milliseconds wait = {});
 /// How many partitions the topic has; 1 when the server refuses to say, as for a topic that is not there.
 client::Result<std::uint32_t> count_partitions(client::Connection& connection, const std::string& topic);
+/// The offset of the first record from this position on, or the end. A position that is an offset stays as it is.
+client::Result<std::uint64_t> offset_of_position(client::Connection& connection, const std::string& partition,
+                                                 const std::string& position);
 /// Writes the text to stdout, unchanged.
 ExitStatus print_text(std::string_view text);
 /// Writes the reply and a newline to stdout.

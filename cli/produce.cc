@@ -2,16 +2,12 @@
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
-#include <sys/eventfd.h>
 #include <sys/stat.h>
 
-#include <algorithm>
 #include <array>
-#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <poll.h>
 #include <string_view>
@@ -22,9 +18,11 @@
 
 #include "base/standard_streams.h"
 #include "cli/console.h"
+#include "cli/json_lines.h"
 #include "cli/line_reader.h"
 #include "cli/one_off.h"
 #include "cli/stop_signal.h"
+#include "cli/tally.h"
 #include "walrus/client/partitions.h"
 #include "walrus/client/producer.h"
 
@@ -36,93 +34,13 @@ constexpr auto kRetryPause = std::chrono::milliseconds(200);
 constexpr auto kMinReplyPoll = std::chrono::microseconds(250);
 constexpr auto kMaxReplyPoll = std::chrono::milliseconds(20);
 
-/// Counts the outcomes of records. The producer's callbacks run on its own thread, hence the mutex.
-class Tally {
- public:
-  struct Counts {
-    std::uint64_t acknowledged = 0;
-    std::uint64_t bytes = 0;  // of acknowledged records
-    std::uint64_t refused = 0;
-    std::uint64_t unknown = 0;
-    std::uint64_t not_sent = 0;
-    std::optional<std::uint64_t> first_unacknowledged;  // a line number
-    std::optional<client::Error> failure;               // the first failure
-  };
-
-  Tally() : failed_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
-  ~Tally() { ::close(failed_); }
-  Tally(const Tally&) = delete;
-  Tally& operator=(const Tally&) = delete;
-
-  /// Readable once something has failed.
-  int failed_descriptor() const { return failed_; }
-
-  /// Bytes of the records in flight, plus one for each record.
-  std::size_t bytes_in_flight() const { return in_flight_; }
-  void sent(std::size_t bytes) { in_flight_ += bytes + 1; }
-  /// Call it after stored() or failed().
-  void answered(std::size_t bytes) { in_flight_ -= bytes + 1; }
-
-  void stored(std::size_t bytes) {
-    const std::scoped_lock lock(mutex_);
-    ++counts_.acknowledged;
-    counts_.bytes += bytes;
-  }
-
-  void failed(std::uint64_t line, client::Error error) {
-    const std::scoped_lock lock(mutex_);
-    ++count_of(error.kind);
-    counts_.first_unacknowledged = std::min(line, counts_.first_unacknowledged.value_or(line));
-    fail(std::move(error));
-  }
-
-  void fail_reading(client::Error error) {
-    const std::scoped_lock lock(mutex_);
-    fail(std::move(error));
-  }
-
-  Counts counts() const {
-    const std::scoped_lock lock(mutex_);
-    return counts_;
-  }
-
- private:
-  std::uint64_t& count_of(client::ErrorKind kind) {
-    switch (kind) {
-      case client::ErrorKind::kOutcomeUnknown:
-        return counts_.unknown;
-      case client::ErrorKind::kCannotConnect:
-      case client::ErrorKind::kNotSent:
-      case client::ErrorKind::kOverloaded:
-      case client::ErrorKind::kClosed:
-        return counts_.not_sent;
-      default:
-        return counts_.refused;
-    }
-  }
-
-  void fail(client::Error error) {
-    if (counts_.failure) return;
-    counts_.failure = std::move(error);
-    ::eventfd_write(failed_, 1);
-  }
-
-  const int failed_;
-  std::atomic<std::size_t> in_flight_ = 0;
-  mutable std::mutex mutex_;
-  Counts counts_;
-};
-
 /// send() must never block, or an interrupt would go unnoticed. So the buffer has room for all records in flight and
 /// one more.
 client::ProducerOptions producer_options(const client::Options& connection, const ProduceOptions& options) {
-  return {.endpoints = connection.endpoints,
-          .max_buffered_bytes = 2 * kMaxBufferedBytes + 2 * connection.max_frame_bytes,
-          .delivery_timeout = options.outage_timeout,
-          .connect_timeout = connection.connect_timeout,
-          .reply_timeout = connection.reply_timeout,
-          .max_frame_bytes = with_extra_header_bytes(connection).max_frame_bytes,
-          .security = connection.security};
+  client::ProducerOptions producer = producer_options_for(with_extra_header_bytes(connection));
+  producer.max_buffered_bytes = 2 * kMaxBufferedBytes + 2 * connection.max_frame_bytes;
+  producer.delivery_timeout = options.outage_timeout;
+  return producer;
 }
 
 class LineProducer {
@@ -130,6 +48,7 @@ class LineProducer {
   LineProducer(const client::Options& connection, std::size_t max_line_bytes, const ProduceOptions& options,
                std::uint32_t partitions)
       : options_(options),
+        partitions_(partitions),
         partitioner_(options.topic, partitions),
         max_line_bytes_(max_line_bytes),
         input_(STDIN_FILENO, max_line_bytes, options.binary),
@@ -173,10 +92,12 @@ class LineProducer {
       await_replies(kMaxBufferedBytes);
       const auto line = stop_.requested() ? std::nullopt : input_.next();
       if (!line || input_.has_cr_line_ends()) break;
-      if (line->empty() && !options_.nulls) {
+      if (options_.json) {
+        if (!send_json(*line)) return;
+      } else if (line->empty() && !options_.nulls) {
         ++empty_lines_;
       } else {
-        send(*line);
+        send_text(*line);
       }
     }
     if (input_.has_cr_line_ends()) {
@@ -190,7 +111,36 @@ class LineProducer {
     }
   }
 
-  void send(std::string_view line) {
+  /// False if the line is no record.
+  bool send_json(std::string_view line) {
+    if (line.find_first_not_of(" \t\r") == line.npos) return true;
+    Result<ImportedRecord> record = parse_exported_line(line);
+    if (record && !record->unknown_member.empty()) {
+      record =
+          fail(ErrorCode::kInvalidArgument, fmt::format("'{}' is none of key, value, headers, partition, timestamp_ms",
+                                                        printable(record->unknown_member)));
+    }
+    // Other producers may hash keys differently, so a partition stays if the topics have the same number.
+    const bool keeps_partition =
+        record && record->partition &&
+        (record->partition_count == partitions_ || (record->topic.empty() && record->partition_count == 0));
+    if (keeps_partition && !options_.partition && record->partition >= partitions_) {
+      record = fail(ErrorCode::kInvalidArgument, fmt::format("the topic has no partition {}", *record->partition));
+    }
+    if (!record) {
+      tally_.failed(input_.line_number(),
+                    {.kind = client::ErrorKind::kInvalidRequest,
+                     .text = fmt::format("line {}: {}", input_.line_number(), record.error().detail)});
+      return false;
+    }
+    if (options_.new_times) record->timestamp_ms.reset();
+    const bool has_partition = keeps_partition || (record->partition && !record->key && !options_.key);
+    send(producer_record_of(*record), line.size(),
+         has_partition ? std::optional(static_cast<std::uint32_t>(*record->partition % partitions_)) : std::nullopt);
+    return true;
+  }
+
+  void send_text(std::string_view line) {
     client::ProducerRecord record{.value = line};
     const auto end_of_key = options_.key_separator.empty() ? line.npos : line.find(options_.key_separator);
     if (end_of_key != line.npos) {
@@ -198,18 +148,29 @@ class LineProducer {
       record.value = line.substr(end_of_key + options_.key_separator.size());
     }
     record.null_value = options_.nulls && record.value.empty();
+    lines_without_key_ += !options_.key_separator.empty() && !record.key && !options_.key ? 1 : 0;
+    send(std::move(record), line.size(), std::nullopt);
+  }
+
+  void send(client::ProducerRecord record, std::size_t bytes, std::optional<std::uint32_t> partition) {
+    if (!record.key) record.key = options_.key;
+    for (const std::string_view header : options_.headers) {
+      record.headers.emplace_back(header.substr(0, header.find('=')), header.substr(header.find('=') + 1));
+    }
+    if (options_.partition) partition = options_.partition;
     const std::uint64_t number = input_.line_number();
-    tally_.sent(line.size());
-    producer_->send(partitioner_.next(record.key, line.size()), record,
-                    [this, number, bytes = line.size()](const auto& offset) {
-                      if (offset) {
-                        tally_.stored(bytes);
-                      } else {
-                        tally_.failed(number, {.kind = offset.error().kind,
-                                               .text = fmt::format("{} (line {})", offset.error().text, number)});
-                      }
-                      tally_.answered(bytes);
-                    });
+    tally_.sent(bytes);
+    producer_->send(
+        partition ? client::partition_name(options_.topic, *partition) : partitioner_.next(record.key, bytes), record,
+        [this, number, bytes](const auto& offset) {
+          if (offset) {
+            tally_.stored(bytes);
+          } else {
+            tally_.failed(number, {.kind = offset.error().kind,
+                                   .text = fmt::format("{} (line {})", offset.error().text, number)});
+          }
+          tally_.answered(bytes);
+        });
   }
 
   /// Waits for input, a failure or a signal.
@@ -228,6 +189,7 @@ class LineProducer {
   nlohmann::ordered_json summary_json(const Tally::Counts& counts) const;
 
   const ProduceOptions& options_;
+  const std::uint32_t partitions_;
   client::Partitioner partitioner_;
   const std::size_t max_line_bytes_;
   LineReader input_;
@@ -235,6 +197,7 @@ class LineProducer {
   Progress progress_;
   std::uint64_t input_bytes_ = 0;  // 0: not known
   std::uint64_t empty_lines_ = 0;
+  std::uint64_t lines_without_key_ = 0;  // although there is a separator
   const std::chrono::milliseconds stop_timeout_;
   Tally tally_;
   std::unique_ptr<client::Producer> producer_;  // declared last, so that its thread ends first
@@ -269,6 +232,8 @@ void LineProducer::print_summary(const Tally::Counts& counts, bool complete) con
     print_stderr("{} empty line{} skipped: a record needs at least one byte\n", with_commas(empty_lines_),
                  empty_lines_ == 1 ? " was" : "s were");
   }
+  if (lines_without_key_ > 0)
+    print_stderr("lines without the key separator, and so without a key: {}\n", with_commas(lines_without_key_));
   if (!input_.text().note().empty()) print_stderr("{}\n", input_.text().note());
   if (complete) return;
   print_stderr("acknowledged {}, refused {}, outcome unknown {}, read but not sent {}\n",
@@ -295,7 +260,7 @@ nlohmann::ordered_json LineProducer::summary_json(const Tally::Counts& counts) c
 
 }  // namespace
 
-ExitStatus run_produce(const client::Options& connection, const ProduceOptions& options) {
+ExitStatus run_produce(client::Options connection, const ProduceOptions& options) {
   client::Connection admin(connection);
   if (options.register_topic) {
     const auto registered = admin.register_topic(options.topic);
@@ -308,6 +273,13 @@ ExitStatus run_produce(const client::Options& connection, const ProduceOptions& 
     partitions = count_partitions(admin, options.topic);
   }
   if (!partitions) return report(partitions.error(), RequestKind::kWrite, options.topic);
+  if (options.partition >= *partitions) {
+    return report(ExitStatus::kRefused, fmt::format("{} has the partitions 0 to {}", options.topic, *partitions - 1));
+  }
+  if (options.json) {
+    connection.max_frame_bytes = limits::kMaxSkippedFrameBytes - kExtraHeaderBytes;
+    return LineProducer(connection, kMaxJsonLineBytes, options, *partitions).run();
+  }
   const std::string longest_name = client::partition_name(options.topic, *partitions - 1);
   return LineProducer(connection, longest_record(longest_name, connection.max_frame_bytes), options, *partitions).run();
 }

@@ -13,7 +13,10 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "cli/exit_status.h"
 #include "cli/progress.h"
@@ -24,13 +27,18 @@ namespace walrus::cli {
 struct ProduceOptions {
   std::string topic;
   bool register_topic = true;
-  bool binary = false;          ///< lines are stored byte for byte, whatever the first bytes look like
-  std::string key_separator{};  ///< empty: no keys
-  bool nulls = false;           ///< empty values are stored as null
+  bool binary = false;                 ///< lines are stored byte for byte, whatever the first bytes look like
+  std::string key_separator{};         ///< empty: no keys
+  bool nulls = false;                  ///< empty values are stored as null
+  bool json = false;                   ///< each line is a record as JSON (json_lines.h)
+  bool new_times = false;              ///< with `json`: the timestamps of the lines are ignored
+  std::optional<std::string> key{};    ///< of lines that have none
+  std::vector<std::string> headers{};  ///< "NAME=VALUE", added to each record
+  std::optional<std::uint32_t> partition{};
   Progress::Style style = Progress::Style::kPlain;
   std::chrono::milliseconds outage_timeout = std::chrono::hours(1);
 };
 
-ExitStatus run_produce(const client::Options& connection, const ProduceOptions& options);
+ExitStatus run_produce(client::Options connection, const ProduceOptions& options);
 
 }  // namespace walrus::cli

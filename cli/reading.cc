@@ -1,7 +1,6 @@
 #include "cli/reading.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <array>
@@ -12,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/api.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/record_output.h"
@@ -25,25 +25,18 @@
 namespace walrus::cli {
 namespace {
 
-using OrderedJson = nlohmann::ordered_json;
-
 constexpr std::uint64_t kRecordsAtATime = 1'000;
 constexpr auto kWait = std::chrono::milliseconds(1'000);  // how long the server waits for new records
 constexpr auto kPauseAfterBreak = std::chrono::milliseconds(200);
 
-std::string json_of(const client::Record& record, std::optional<std::uint32_t> partition) {
-  OrderedJson json = {{"offset", record.offset}, {"timestamp_ms", record.timestamp_ms}};
-  if (partition) json["partition"] = *partition;
-  if (record.key) json["key"] = *record.key;
-  for (const auto& [name, value] : record.headers) json["headers"][std::string(name)] = value;
-  json["value"] = record.null_value ? OrderedJson() : OrderedJson(record.value);
-  return json.dump(-1, ' ', false, OrderedJson::error_handler_t::replace);
-}
-
 class Reading {
  public:
   Reading(client::Connection& connection, const ReadingOptions& options)
-      : connection_(connection), options_(options), progress_(options.summary), output_(stop_) {}
+      : connection_(connection),
+        options_(options),
+        progress_(options.summary),
+        output_(stop_),
+        lines_(connection, options.topic, options.lines) {}
 
   ExitStatus tail() {
     if (const auto found = find_partitions(); !found) return report(found.error(), RequestKind::kOther, options_.topic);
@@ -111,6 +104,11 @@ class Reading {
     if (!end) return std::unexpected(end.error());
     if (ended()) return {};
     if (!options_.follow) position().stop_at = end->end_offset();
+    if (!options_.until.empty()) {
+      const auto until = offset_of_position(connection_, partition_name(), options_.until);
+      if (!until) return std::unexpected(until.error());
+      position().stop_at = std::min(*until, end->end_offset());
+    }
     position().fetch_from = options_.from;
     if (!options_.from.empty()) return {};
     const auto start = page("FETCH " + partition_name() + " earliest max=1 bytes=1");
@@ -180,7 +178,8 @@ class Reading {
   bool has_all() const { return options_.max && *options_.max == taken_; }
   /// How many records are still to be read from the current partition.
   std::uint64_t left() const {
-    const std::uint64_t wanted = options_.max ? *options_.max - taken_ : kRecordsAtATime;
+    const std::uint64_t wanted =
+        options_.max && options_.lines.filter.accepts_all() ? *options_.max - taken_ : kRecordsAtATime;
     const auto& stop_at = position().stop_at;
     return stop_at ? std::min(wanted, *stop_at - std::min(*stop_at, position().next)) : wanted;
   }
@@ -222,7 +221,7 @@ class Reading {
       }
       go_to_next_partition();
     }
-    return ExitStatus::kOk;
+    return lines_.outcome(ExitStatus::kOk);
   }
 
   void go_to_next_partition() { partition_ = (partition_ + 1) % static_cast<std::uint32_t>(positions_.size()); }
@@ -246,10 +245,11 @@ class Reading {
   }
 
   void write(const client::Records& got) {
-    const auto partition = positions_.size() > 1 ? std::optional(partition_) : std::nullopt;
     for (const client::Record& record : got) {
-      const auto text = options_.json ? json_of(record, partition) : std::string(value_text(record, options_.nulls));
-      output_.add(text, record.offset, partition_);
+      if (has_all() || record.offset >= position().stop_at.value_or(UINT64_MAX)) break;
+      const auto line = lines_.line_of(record, partition_, static_cast<std::uint32_t>(positions_.size()));
+      if (!line) continue;
+      output_.add(*line, record.offset, partition_);
       ++taken_;
     }
     output_.flush();
@@ -280,6 +280,7 @@ class Reading {
   const Progress progress_;
   StopSignal stop_;
   RecordOutput output_;
+  RecordLines lines_;
   std::vector<Position> positions_;  // by partition
   std::uint32_t partition_ = 0;      // the partition being read
   client::Error error_{};

@@ -13,6 +13,7 @@
 
 #include "cli/exit_status.h"
 #include "cli/progress.h"
+#include "cli/record_lines.h"
 #include "walrus/client/connection.h"
 
 namespace walrus::cli {
@@ -25,8 +26,8 @@ struct ReadingOptions {
   std::optional<std::uint64_t> max{};
   std::size_t depth = 256;  ///< consume without a group: max records per request
   bool follow = false;
-  bool json = false;   ///< each record as one line of JSON, with offset, timestamp, key and headers
-  bool nulls = false;  ///< write NULL for a null value
+  std::string until{};  ///< tail: the position before which it ends
+  LineOptions lines{};
   Progress::Style summary = Progress::Style::kQuiet;  ///< for consume, on stderr
 };
 

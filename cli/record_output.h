@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "cli/stop_signal.h"
-#include "walrus/client/records.h"
 
 namespace walrus::cli {
 
@@ -24,11 +23,6 @@ struct OffsetRange {
   std::uint32_t partition = 0;
   friend bool operator==(const OffsetRange&, const OffsetRange&) = default;
 };
-
-/// The value as it is written to stdout; with `nulls` a null value is NULL.
-inline std::string_view value_text(const client::Record& record, bool nulls) {
-  return nulls && record.null_value ? "NULL" : record.value;
-}
 
 class RecordOutput {
  public:

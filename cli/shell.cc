@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "cli/command_line.h"
 #include "cli/console.h"
 #include "cli/line_editor.h"
 #include "cli/line_reader.h"
@@ -31,7 +32,8 @@ constexpr auto kNamesAge = std::chrono::seconds(2);
 
 class Shell {
  public:
-  explicit Shell(client::Connection& connection) : connection_(connection), raw_output_(::isatty(STDOUT_FILENO) == 0) {}
+  Shell(client::Connection& connection, const client::Options& options)
+      : connection_(connection), options_(options), raw_output_(::isatty(STDOUT_FILENO) == 0) {}
 
   /// False when the line ends the shell, or its reply cannot be written: later replies would be lost, too.
   bool run_line(std::string_view line) {
@@ -45,6 +47,12 @@ class Shell {
         return show(shell_help());
       case ShellLine::Kind::kRequest:
         return ask(parsed);
+      case ShellLine::Kind::kCommand: {
+        const auto command = parse_command_line(parsed.words, options_);
+        const int* const status = std::get_if<int>(&command);
+        note(status != nullptr ? static_cast<ExitStatus>(*status) : run_command(std::get<CommandLine>(command)));
+        return true;
+      }
     }
     return true;
   }
@@ -121,6 +129,7 @@ class Shell {
   }
 
   client::Connection& connection_;
+  const client::Options& options_;
   bool raw_output_;
   std::set<std::string> topics_;
   std::set<std::string> groups_;  // of groups_topic_
@@ -173,8 +182,8 @@ ExitStatus run_lines(Shell& shell) {
 
 }  // namespace
 
-ExitStatus run_shell(client::Connection& connection) {
-  Shell shell(connection);
+ExitStatus run_shell(client::Connection& connection, const client::Options& options) {
+  Shell shell(connection, options);
   if (::isatty(STDIN_FILENO) == 1) {
     if (const auto connected = connection.connect(); !connected) {
       report(connected.error(), RequestKind::kOther, {});

@@ -9,6 +9,6 @@ namespace walrus::cli {
 
 /// Runs until exit, quit, q, Ctrl-C, Ctrl-D or the end of stdin. Returns kOk on a terminal; otherwise the status of the
 /// first request that failed, after all lines.
-ExitStatus run_shell(client::Connection& connection);
+ExitStatus run_shell(client::Connection& connection, const client::Options& options);
 
 }  // namespace walrus::cli

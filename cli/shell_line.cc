@@ -32,6 +32,10 @@ template <std::size_t size>
 bool is_one_of(std::string_view verb, const std::array<std::string_view, size>& verbs) {
   return std::ranges::find(verbs, verb) != verbs.end();
 }
+/// The commands of walrus-cli that are no verbs, and read no records from stdin.
+constexpr std::array<std::string_view, 12> kShellCommands = {"topic", "group",     "client",      "quota",
+                                                             "acl",   "node",      "tail",        "status",
+                                                             "check", "log-level", "transaction", "redrive"};
 constexpr std::array<std::string_view, 4> kShellWords = {"help", "exit", "quit", "q"};
 
 std::string_view trimmed(std::string_view text) {
@@ -55,6 +59,18 @@ std::string_view take_word(std::string_view& text) {
 std::string_view without_quotes(std::string_view text) {
   const bool quoted = text.size() >= 2 && text.front() == text.back() && (text.front() == '"' || text.front() == '\'');
   return quoted ? text.substr(1, text.size() - 2) : text;
+}
+
+/// A word in quotes may have blanks.
+std::vector<std::string> words_of_command(std::string_view line) {
+  std::vector<std::string> words;
+  while (!line.empty()) {
+    const std::size_t end =
+        line.front() == '"' || line.front() == '\'' ? line.find(line.front(), 1) : std::string_view::npos;
+    words.emplace_back(end == std::string_view::npos ? take_word(line) : line.substr(1, end - 1));
+    if (end != std::string_view::npos) line = trimmed_front(line.substr(end + 1));
+  }
+  return words;
 }
 
 /// The value of an option wait=; 0 when there is none, or an invalid one.
@@ -113,6 +129,8 @@ ShellLine parse_shell_line(std::string_view line) {
     if (verb == "EXIT" || verb == "QUIT" || verb == "Q") return {.kind = ShellLine::Kind::kExit};
     if (verb == "HELP" || verb == "?") return {.kind = ShellLine::Kind::kHelp};
   }
+  if (is_one_of(lower_case(word), kShellCommands))
+    return {.kind = ShellLine::Kind::kCommand, .words = words_of_command(trimmed(line))};
   const bool known = is_one_of(verb, kVerbs);
   if (is_one_of(verb, kSecretVerbs)) {
     return {.kind = ShellLine::Kind::kRequest,
@@ -181,6 +199,7 @@ STATE <topic>            segments, leaders, counts and the cursor, as JSON
 METRICS                  the node's Raft state, as JSON
 STATS                    the cluster's health, rates and lags, as JSON
 SCRUB                    has this node check all its files
+topic, group, tail, …    these commands of walrus-cli work here, too; each takes --help
 help, exit (or quit, q, Ctrl-C, Ctrl-D)
 )";
 }

@@ -16,12 +16,13 @@
 namespace walrus::cli {
 
 struct ShellLine {
-  enum class Kind : std::uint8_t { kEmpty, kRequest, kHelp, kExit };
+  enum class Kind : std::uint8_t { kEmpty, kRequest, kCommand, kHelp, kExit };
   Kind kind = Kind::kEmpty;
   std::string request{};              ///< kRequest: the text of the frame. The server refuses unknown verbs
   std::chrono::milliseconds wait{0};  ///< kRequest: how long it asks the server to wait
   std::string topic{};                ///< kRequest: the word after the verb, for completion; empty for METRICS
   std::string mistake{};              ///< kRequest: why it is not sent; empty when it is
+  std::vector<std::string> words{};   ///< kCommand: one of walrus-cli, such as "topic list"
 };
 
 ShellLine parse_shell_line(std::string_view line);

@@ -75,7 +75,8 @@ std::string backup_line(const OrderedJson& figures) {
   const std::string location = figures.value("bucket", std::string());
   if (figures.value("drill", false)) return fmt::format("This is a drill: {} is only read.\n", location);
   const OrderedJson point = figures.value("recovery_point_ms", OrderedJson());
-  return fmt::format("Backup{}: {}; backlog {}; {} only in the bucket\n", location.empty() ? "" : " to " + location,
+  return fmt::format("Backup{}: {}; backlog {} in sealed segments; {} only in the bucket\n",
+                     location.empty() ? "" : " to " + location,
                      point.is_number() ? "recovery point " + backup::time_text(point.get<std::int64_t>())
                                        : "no complete checkpoint yet",
                      size_text(figures.value("backlog_bytes", std::uint64_t{0})),
@@ -184,7 +185,9 @@ std::string status_text(const OrderedJson& status) {
   if (knows_topics && status.contains("metadata")) text += metadata_line(status.at("metadata"));
   if (status.contains("backup")) text += backup_line(status.at("backup"));
   for (const OrderedJson& mirror : status.value("mirrors", OrderedJson::array())) {
-    text += fmt::format("Mirror {}: {}; lag {} records, {} s\n", mirror.value("name", ""), mirror.value("state", ""),
+    const bool is_idle = mirror.value("state", "") == "copying" && mirror.value("partitions", 1) == 0;
+    text += fmt::format("Mirror {}: {}; lag {} records, {} s\n", mirror.value("name", ""),
+                        is_idle ? "no topic to copy" : mirror.value("state", ""),
                         mirror.value("lag_records", std::uint64_t{0}), mirror.value("lag_seconds", std::int64_t{0}));
   }
   if (status.contains("newest_log")) text += status.at("newest_log").get<std::string>() + "\n";

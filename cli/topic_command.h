@@ -1,9 +1,8 @@
 // walrus-cli topic list|describe|create|alter|trim|delete|restore|recover, and walrus-cli defaults. Main thread.
 #pragma once
 
-#include <nlohmann/json_fwd.hpp>
-
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,18 +21,16 @@ struct TopicCommandOptions {
   std::string at{};                    ///< restore: the time, as typed
   std::string new_name{};              ///< restore
   PreviewOptions preview{};
-  bool skips_backup = false;  ///< delete
-  bool all = false;           ///< describe: also the settings that have their built-in default
-  bool lose_data = false;     ///< recover: confirms the loss
-  bool json = false;          ///< list, describe: as the server sent it
+  bool skips_backup = false;                 ///< delete
+  std::optional<std::uint32_t> partition{};  ///< trim
+  bool is_exact = false;                     ///< trim: in all partitions, and not only whole segments
+  bool if_not_exists = false;                ///< create
+  bool segments = false;                     ///< describe
+  bool all = false;                          ///< describe: also the settings that have their built-in default
+  bool lose_data = false;                    ///< recover: confirms the loss
+  bool json = false;
 };
 
-/// The rows of all pages of TOPICS.
-client::Result<nlohmann::json> all_topics(client::Connection& connection);
-
 ExitStatus run_topic(client::Connection& connection, const TopicCommandOptions& options);
-
-/// The JSON of DESCRIBE as text. Returns unexpected JSON unchanged.
-std::string topic_description(const std::string& json);
 
 }  // namespace walrus::cli

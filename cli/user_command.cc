@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/limits.h"
+#include "cli/changes.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/password.h"
@@ -30,9 +31,17 @@ std::string credentials_of(const std::string& password) {
   return words;
 }
 
-ExitStatus execute(client::Connection& connection, const std::string& request) {
+ExitStatus execute(client::Connection& connection, const std::string& request, const Change& change, bool as_json) {
   const auto done = ask(connection, request);
-  return done ? print_text("OK\n") : report(done.error(), RequestKind::kOther, {});
+  return done ? print_change(change, as_json, "OK") : report(done.error(), RequestKind::kOther, {});
+}
+
+std::string rate_of(client::Connection& connection, const std::string& name) {
+  const OrderedJson listed = ask_json(connection, "USERS").value_or(OrderedJson::object());
+  for (const OrderedJson& user : listed.value("users", OrderedJson::array())) {
+    if (user.at("user") == name) return cell_of(user, "bytes_per_second");
+  }
+  return "unknown";
 }
 
 ExitStatus list_users(client::Connection& connection, bool as_json) {
@@ -47,7 +56,7 @@ ExitStatus list_users(client::Connection& connection, bool as_json) {
                     rate == 0 ? "no limit" : fmt::format("{}", rate)});
   }
   if (json.value("open_to_all", false)) {
-    print_error("clients without a login have rights, too; to take them away: walrus-cli acl remove ANONYMOUS");
+    print_error("clients without a login have ACLs, too; to take them away: walrus-cli acl remove ANONYMOUS");
     print_error("an ALLOW for the user * also applies to them; walrus-cli acl list shows whether there is one");
   }
   return print_text(table_text(rows));
@@ -58,7 +67,16 @@ ExitStatus list_users(client::Connection& connection, bool as_json) {
 ExitStatus run_user(client::Connection& connection, const UserCommandOptions& options) {
   using Action = UserCommandOptions::Action;
   if (options.action == Action::kList) return list_users(connection, options.json);
-  if (options.action == Action::kDelete) return execute(connection, "DELUSER " + protocol::name_word(options.user));
+  if (options.action == Action::kDelete) {
+    return execute(connection, "DELUSER " + protocol::name_word(options.user),
+                   {Change::Kind::kDeleted, "user " + options.user}, options.json);
+  }
+  Change change{options.action == Action::kAdd ? Change::Kind::kCreated : Change::Kind::kChanged,
+                "user " + options.user};
+  if (options.action == Action::kPassword) change.values = {{"password", "the old one", "the new one"}};
+  if (options.action == Action::kRate)
+    change.values = differences({{"bytes_per_second", rate_of(connection, options.user)}},
+                                {{"bytes_per_second", std::to_string(*options.rate)}});
   std::string request =
       fmt::format("SETUSER {} new={}", protocol::name_word(options.user), options.action == Action::kAdd ? 1 : 0);
   if (options.administrator) request += " admin=1";
@@ -68,7 +86,7 @@ ExitStatus run_user(client::Connection& connection, const UserCommandOptions& op
     if (!password) return report(password.error(), RequestKind::kOther, {});
     request += credentials_of(*password);
   }
-  return execute(connection, request);
+  return execute(connection, request, change, options.json);
 }
 
 }  // namespace walrus::cli

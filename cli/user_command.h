@@ -16,7 +16,7 @@ struct UserCommandOptions {
   std::string user{};
   bool administrator = false;           ///< add
   std::optional<std::uint64_t> rate{};  ///< add, rate: bytes per second on each node
-  bool json = false;                    ///< list: as the server sent it
+  bool json = false;
 };
 ExitStatus run_user(client::Connection& connection, const UserCommandOptions& options);
 

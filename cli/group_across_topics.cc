@@ -1,0 +1,206 @@
+#include "cli/group_across_topics.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cli/changes.h"
+#include "cli/console.h"
+#include "cli/one_off.h"
+#include "cli/progress.h"
+#include "cli/table.h"
+#include "client/answer.h"
+
+namespace walrus::cli {
+namespace {
+
+using GroupTopics = std::vector<std::pair<std::string, OrderedJson>>;  // the JSON is null where the group is new
+
+OrderedJson kind_parameter(const GroupCommandOptions& options) {
+  return options.kind.empty() ? OrderedJson::object() : OrderedJson{{"kind", options.kind}};
+}
+
+client::Result<GroupTopics> read_group(client::Connection& connection, const GroupCommandOptions& options) {
+  std::vector<std::string> names = options.topics;
+  if (names.empty()) {
+    const auto listed = call_api(connection, "GET", api_path({"groups", options.group}));
+    if (!listed && !is_not_found(listed.error())) return std::unexpected(listed.error());
+    if (listed) names = listed->at("topics");
+  }
+  GroupTopics topics;
+  for (const std::string& name : names) {
+    auto group =
+        call_api(connection, "GET", api_path({"topics", name, "groups", options.group}), kind_parameter(options));
+    if (!group && !group.error().text.starts_with("not found")) return std::unexpected(group.error());
+    const bool is_created = options.action == GroupCommandOptions::Action::kSeek && !options.topics.empty();
+    if (group || is_created) topics.emplace_back(name, std::move(group).value_or(OrderedJson()));
+  }
+  return topics;
+}
+
+std::string members_table(const GroupTopics& topics) {
+  std::map<TableRow, std::string> assignments;
+  for (const auto& [topic, group] : topics) {
+    for (const OrderedJson& member : group.value("assignments", OrderedJson::array())) {
+      std::string& text = assignments[{cell_of(member, "client_id"), cell_of(member, "host"), cell_of(member, "id")}];
+      if (!member.at("partitions").empty())
+        text += fmt::format("{}{}:{}", text.empty() ? "" : " ", topic, cell_of(member, "partitions"));
+    }
+  }
+  std::vector<TableRow> rows{{"CLIENT ID", "HOST", "MEMBER ID", "ASSIGNED"}};
+  for (const auto& [member, assigned] : assignments)
+    rows.emplace_back(member).push_back(assigned.empty() ? "-" : assigned);
+  return rows.size() > 1 ? "\n" + table_text(rows) : "";
+}
+
+ExitStatus describe_group(const GroupTopics& topics, const GroupCommandOptions& options) {
+  OrderedJson json{{"group", options.group}, {"lag_records", 0}, {"topics", OrderedJson::array()}};
+  std::vector<TableRow> rows{{"TOPIC", "PARTITION", "OFFSET", "END", "LAG"}};
+  std::uint64_t lag = 0;
+  for (const auto& [topic, group] : topics) {
+    json["topics"].push_back(group);
+    lag += group.at("lag_records").get<std::uint64_t>();
+    for (const OrderedJson& one : group.at("partitions")) {
+      rows.push_back({topic, cell_of(one, "partition"), one.value("has_offset", true) ? cell_of(one, "offset") : "-",
+                      cell_of(one, "end"), cell_of(one, "lag_records")});
+    }
+    if (!group.at("unanswered_partitions").empty()) {
+      print_error(fmt::format("these partitions of {} have not answered, and their lag is missing: {}", topic,
+                              cell_of(group, "unanswered_partitions")));
+    }
+  }
+  json["lag_records"] = lag;
+  if (options.json) return print_json(json);
+  const OrderedJson& first = topics.front().second;
+  return print_text(table_text({{"group", options.group},
+                                {"kind", first.value("type", "classic") == "classic" ? cell_of(first, "kind")
+                                                                                     : cell_of(first, "type")},
+                                {"state", cell_of(first, "state")},
+                                {"members", cell_of(first, "members")},
+                                {"lag", std::to_string(lag)}}) +
+                    "\n" + table_text(rows) + members_table(topics));
+}
+
+/// "0:12,1:40": the group's offsets, moved by `shift`, but not past the ends.
+std::string shifted_offsets(const OrderedJson& group, std::int64_t shift) {
+  std::string offsets;
+  for (const OrderedJson& one : group.at("partitions")) {
+    const auto offset = one.at("offset").get<std::int64_t>();
+    const std::int64_t moved =
+        offset + std::clamp(shift, -offset, std::max<std::int64_t>(one.at("end").get<std::int64_t>() - offset, 0));
+    offsets += fmt::format("{}{}:{}", offsets.empty() ? "" : ",", cell_of(one, "partition"), moved);
+  }
+  return offsets;
+}
+
+client::Result<OrderedJson> reset_in_topic(client::Connection& connection, const GroupCommandOptions& options,
+                                           const GroupTopics::value_type& topic, bool dry_run) {
+  if (options.shift && topic.second.is_null())
+    return client::invalid_request(fmt::format("the group has no offsets in {} to shift", topic.first));
+  OrderedJson parameters = kind_parameter(options);
+  parameters["to"] = options.shift ? shifted_offsets(topic.second, *options.shift) : options.position;
+  parameters["dry_run"] = dry_run;
+  if (options.partition) parameters["partition"] = *options.partition;
+  auto moved =
+      call_api(connection, "POST", api_path({"topics", topic.first, "groups", options.group, "seek"}), parameters);
+  if (moved) (*moved)["topic"] = topic.first;
+  return moved;
+}
+
+ExitStatus print_resets(const OrderedJson& resets, const GroupCommandOptions& options) {
+  std::vector<TableRow> rows{{"TOPIC", "PARTITION", "OLD OFFSET", "NEW OFFSET"}};
+  std::uint64_t again = 0;
+  std::uint64_t skipped = 0;
+  std::string created;
+  bool is_whole = true;
+  for (const OrderedJson& reset : resets) {
+    again += reset.at("again").get<std::uint64_t>();
+    skipped += reset.at("skipped").get<std::uint64_t>();
+    if (reset.contains("creates"))
+      created += fmt::format("The group is new in {}.\n", printable(cell_of(reset, "topic")));
+    for (const OrderedJson& one : reset.at("partitions")) {
+      is_whole = is_whole && !one.contains("problem");
+      rows.push_back(
+          {cell_of(reset, "topic"), cell_of(one, "partition"), reset.contains("creates") ? "-" : cell_of(one, "from"),
+           one.contains("problem") ? "failed: " + cell_of(one.at("problem"), "detail") : cell_of(one, "to")});
+    }
+  }
+  const std::string effect =
+      again + skipped == 0 && is_whole
+          ? "No offset changes."
+          : fmt::format("Records to be read again: {}. Records skipped: {}.", with_commas(again), with_commas(skipped));
+  const ExitStatus printed =
+      options.json ? print_json({{"group", options.group}, {"dry_run", options.dry_run}, {"topics", resets}})
+                   : print_text(fmt::format("{}\n{}{}{}\n", table_text(rows), created, effect,
+                                            options.dry_run ? " This was a dry run." : ""));
+  return is_whole ? printed : ExitStatus::kRefused;
+}
+
+/// Tries all topics first, so that a mistake moves none.
+ExitStatus reset_group(client::Connection& connection, const GroupTopics& topics, const GroupCommandOptions& options) {
+  const bool is_of_one_topic = options.partition || options.position.find_first_of("0123456789") == 0;
+  if (is_of_one_topic && topics.size() > 1) {
+    return report(ExitStatus::kUsage, "a partition or an offset belongs to one topic: choose it with --topic");
+  }
+  OrderedJson resets;
+  for (const bool dry_run : {true, false}) {
+    if (!dry_run && options.dry_run) break;
+    resets = OrderedJson::array();
+    for (const auto& topic : topics) {
+      const auto moved = reset_in_topic(connection, options, topic, dry_run);
+      if (!moved && !dry_run && !resets.empty()) print_resets(resets, options);
+      if (!moved) return report(moved.error(), RequestKind::kOther, topic.first);
+      resets.push_back(*moved);
+    }
+  }
+  return print_resets(resets, options);
+}
+
+ExitStatus delete_group(client::Connection& connection, const GroupTopics& topics, const GroupCommandOptions& options) {
+  std::vector<Change> changes;
+  for (const auto& [topic, group] : topics) {
+    const auto deleted =
+        call_api(connection, "DELETE", api_path({"topics", topic, "groups", options.group}), kind_parameter(options));
+    if (!deleted || !deleted->is_null()) {
+      if (!changes.empty()) print_changes(changes, options.json, {});
+      return deleted ? report(ExitStatus::kRefused, "some partitions have failed: " + json_line(*deleted))
+                     : report(deleted.error(), RequestKind::kOther, topic);
+    }
+    changes.push_back({Change::Kind::kDeleted,
+                       fmt::format("group {} in {}", options.group, topic),
+                       {{"offsets", shifted_offsets(group, 0), ""}}});
+  }
+  return print_changes(changes, options.json, "there is no such group");
+}
+
+}  // namespace
+
+ExitStatus run_group_across_topics(client::Connection& connection, const GroupCommandOptions& options) {
+  using Action = GroupCommandOptions::Action;
+  const auto topics = read_group(connection, options);
+  if (!topics) return report(topics.error(), RequestKind::kOther, {});
+  if (topics->empty() && !options.if_exists) {
+    return report(
+        ExitStatus::kRefused,
+        fmt::format("no group {} reads {}. {}", options.group, options.topics.empty() ? "any topic" : "that topic",
+                    options.action == Action::kSeek ? "To position a new group, give --topic"
+                                                    : "All groups: walrus-cli group list"));
+  }
+  for (const auto& [topic, group] : *topics) {
+    if (!group.contains("has_twin") || !options.kind.empty()) continue;
+    print_error(fmt::format(
+        "in {}, a cursor and a group of Kafka clients have this name: choose with --kind cursor or --kind kafka",
+        topic));
+    if (options.action != Action::kDescribe) return ExitStatus::kRefused;
+  }
+  if (options.action == Action::kDescribe) return describe_group(*topics, options);
+  return options.action == Action::kSeek ? reset_group(connection, *topics, options)
+                                         : delete_group(connection, *topics, options);
+}
+
+}  // namespace walrus::cli

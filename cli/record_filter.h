@@ -1,0 +1,43 @@
+// Chooses records by their key, headers and text. Pure.
+#pragma once
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "walrus/client/records.h"
+
+namespace walrus::cli {
+
+/// The JSON of a record's key and value, where a schema has decoded them.
+struct DecodedRecord {
+  std::optional<std::string> key = {};
+  std::optional<std::string> value = {};
+};
+
+struct RecordFilter {
+  std::optional<std::string> key{};
+  std::vector<std::string> headers{};  ///< "NAME" or "NAME=VALUE"; a record needs all
+  std::string text{};
+
+  bool accepts_all() const { return !key && headers.empty() && text.empty(); }
+
+  bool accepts(const client::Record& record, const DecodedRecord& decoded = {}) const {
+    if (key && record.key != *key && decoded.key != *key && decoded.key != '"' + *key + '"') return false;
+    const auto has_header = [&record](std::string_view wanted) {
+      const std::size_t equals = wanted.find('=');
+      return std::ranges::any_of(record.headers, [&](const auto& header) {
+        return header.first == wanted.substr(0, equals) &&
+               (equals == wanted.npos || header.second == wanted.substr(equals + 1));
+      });
+    };
+    if (!std::ranges::all_of(headers, has_header)) return false;
+    return record.value.contains(text) || record.key.value_or("").contains(text) ||
+           decoded.value.value_or("").contains(text) || decoded.key.value_or("").contains(text) ||
+           std::ranges::any_of(record.headers, [this](const auto& header) { return header.second.contains(text); });
+  }
+};
+
+}  // namespace walrus::cli

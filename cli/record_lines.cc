@@ -1,0 +1,98 @@
+#include "cli/record_lines.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <unistd.h>
+#include <utility>
+
+#include "base/partition_name.h"
+#include "base/text_encoding.h"
+#include "cli/api.h"
+#include "cli/console.h"
+#include "cli/one_off.h"
+#include "record_json/record.h"
+
+namespace walrus::cli {
+namespace {
+
+constexpr std::size_t kMaxReportedCauses = 10;
+
+bool headers_fit_an_object(const client::Record& record) {
+  std::set<std::string_view> names;
+  return record.null_headers.empty() && std::ranges::all_of(record.headers, [&names](const auto& header) {
+           return is_utf8(header.first) && is_utf8(header.second) && names.insert(header.first).second;
+         });
+}
+
+}  // namespace
+
+RecordLines::RecordLines(client::Connection& connection, const std::string& name, const LineOptions& options)
+    : connection_(connection), options_(options), topic_(name) {
+  if (const auto split = name.ends_with("#0") ? PartitionName{std::string_view(name).substr(0, name.size() - 2)}
+                                              : split_partition_name(name)) {
+    topic_ = split->topic;
+    only_partition_ = split->index;
+  }
+  const bool is_shown = options.format == LineOptions::Format::kText && ::isatty(STDOUT_FILENO) == 1;
+  if (options.decodes || is_shown) decoder_.emplace(connection, topic_, options.registry);
+}
+
+DecodedRecord RecordLines::decode(const client::Record& record) {
+  if (!decoder_) return {};
+  auto value = decoder_->decode(record.value);
+  if (!value) {
+    has_failed_ = options_.decodes;
+    if (reported_.size() < kMaxReportedCauses && reported_.insert(value.error().detail).second) {
+      print_error(printable(fmt::format("offset {} is not decoded: {}", record.offset, value.error().detail)));
+    }
+  }
+  // Many keys are numbers, which only seem to begin with a schema id.
+  return {.key = decoder_->decode(record.key.value_or("")).value_or(std::nullopt),
+          .value = std::move(value).value_or(std::nullopt)};
+}
+
+std::string RecordLines::json_of(const client::Record& record, const DecodedRecord& decoded, std::uint32_t partition,
+                                 std::uint32_t count) {
+  const bool is_former = options_.format == LineOptions::Format::kFormerJson;
+  OrderedJson json;
+  if (!is_former) {
+    if (only_partition_ && !partition_count_) partition_count_ = count_partitions(connection_, topic_).value_or(0);
+    json = {{"topic", topic_},
+            {"partition", only_partition_.value_or(partition)},
+            {"partition_count", partition_count_.value_or(count)}};
+  }
+  json["offset"] = record.offset;
+  json["timestamp_ms"] = record.timestamp_ms;
+  if (is_former && count > 1) json["partition"] = partition;
+  if (record.key) record_json::set_bytes(json, "key", record.key);
+  const bool as_object = is_former && headers_fit_an_object(record);
+  for (std::size_t i = 0; i < record.headers.size(); ++i) {
+    const auto& [name, value] = record.headers[i];
+    if (as_object) json["headers"][std::string(name)] = value;
+    if (!as_object)
+      record_json::add_header(json, name,
+                              std::ranges::binary_search(record.null_headers, i) ? std::nullopt : std::optional(value));
+  }
+  record_json::set_bytes(json, "value", record.null_value ? std::nullopt : std::optional(record.value));
+  std::string line = json_line(json);
+  if (decoded.key) line.insert(line.size() - 1, ",\"key_decoded\":" + *decoded.key);
+  if (decoded.value) line.insert(line.size() - 1, ",\"value_decoded\":" + *decoded.value);
+  return line;
+}
+
+std::optional<std::string_view> RecordLines::line_of(const client::Record& record, std::uint32_t partition,
+                                                     std::uint32_t count) {
+  const DecodedRecord decoded = decode(record);
+  if (!options_.filter.accepts_all() && !options_.filter.accepts(record, decoded)) return std::nullopt;
+  if (options_.format != LineOptions::Format::kText) return line_ = json_of(record, decoded, partition, count);
+  const std::string_view value = decoded.value                         ? *decoded.value
+                                 : options_.nulls && record.null_value ? "NULL"
+                                                                       : record.value;
+  const bool has_key = !options_.key_separator.empty() && record.key;
+  if (!has_key && !decoded.value) return value;
+  line_ = has_key ? decoded.key.value_or(std::string(*record.key)) + options_.key_separator : "";
+  return line_ += value;
+}
+
+}  // namespace walrus::cli

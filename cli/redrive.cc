@@ -1,0 +1,230 @@
+#include "cli/redrive.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/limits.h"
+#include "base/standard_streams.h"
+#include "cli/api.h"
+#include "cli/console.h"
+#include "cli/json_lines.h"
+#include "cli/one_off.h"
+#include "cli/progress.h"
+#include "cli/question.h"
+#include "cli/transformed.h"
+#include "client/answer.h"
+#include "protocol/words.h"
+#include "walrus/client/partitions.h"
+
+namespace walrus::cli {
+namespace {
+
+/// The headers with which a program marks its dead letters.
+struct OriginHeaders {
+  std::string_view prefix;
+  std::string_view topic;
+  std::string_view partition;
+};
+constexpr OriginHeaders kOrigins[] = {{"__dlq.errors.", "topic", "partition"},      // work queues and share groups
+                                      {"__connect.errors.", "topic", "partition"},  // Kafka Connect
+                                      {"__streams.errors.", "topic", "partition"},  // Kafka Streams
+                                      {"kafka_dlt-", "original-topic", "original-partition"}};  // Spring
+
+struct Letter {
+  client::ProducerRecord record;  ///< without the headers of its origin
+  std::string topic = {};
+  std::optional<std::uint64_t> partition = {};
+};
+
+Letter letter_of(const client::Record& record) {
+  Letter letter{.record = {.value = record.value, .key = record.key, .null_value = record.null_value}};
+  for (std::size_t i = 0; i < record.headers.size(); ++i) {
+    const auto& [name, value] = record.headers[i];
+    const auto* const origin =
+        std::ranges::find_if(kOrigins, [&](const OriginHeaders& one) { return name.starts_with(one.prefix); });
+    if (origin == std::end(kOrigins)) {
+      if (std::ranges::binary_search(record.null_headers, i))
+        letter.record.null_headers.push_back(letter.record.headers.size());
+      letter.record.headers.emplace_back(name, value);
+      continue;
+    }
+    // A record that went through retry topics has several. The first is where it began.
+    const std::string_view part = name.substr(origin->prefix.size());
+    if (part == origin->topic && letter.topic.empty()) letter.topic = value;
+    if (part != origin->partition || letter.partition) continue;
+    const bool is_binary = value.size() == sizeof(std::uint32_t) && value.front() == 0;
+    letter.partition = is_binary ? load_big<std::uint32_t>(value.data()) : protocol::parse_number(value);
+  }
+  return letter;
+}
+
+class Redrive {
+ public:
+  Redrive(const client::Options& connection, const RedriveOptions& options)
+      : options_(options),
+        uses_group_(options.filter.accepts_all() && options.from.empty() && options.until.empty()),
+        connection_(connection),
+        producer_(producer_options_for(connection)) {}
+
+  /// Finds the records, and counts them by the topic to which they go.
+  client::Result<void> plan() {
+    const auto partitions = count_partitions(connection_, options_.topic);
+    if (!partitions) return std::unexpected(partitions.error());
+    for (std::uint32_t index = 0; index < *partitions; ++index) {
+      const std::string name = client::partition_name(options_.topic, index);
+      const auto range = range_of(name);
+      if (!range) return std::unexpected(range.error());
+      ranges_.push_back(*range);
+    }
+    return for_each_letter([this](const Letter& letter) { ++targets_[letter.topic].planned; }, {});
+  }
+
+  client::Result<void> send() {
+    const auto send_one = [this](const Letter& letter) {
+      Target& target = targets_[letter.topic];
+      ++target.in_flight;
+      producer_.send(client::partition_name(letter.topic, partition_for(letter, target.partitions)), letter.record);
+    };
+    return for_each_letter(send_one, [this](const Range& range, std::uint64_t next) -> client::Result<void> {
+      if (auto stored = producer_.flush(); !stored) return stored;
+      for (auto& [name, target] : targets_) target.sent += std::exchange(target.in_flight, 0);
+      if (!uses_group_) return {};
+      return transformed(ask(connection_, fmt::format("COMMIT {} {} {}", range.partition, kRedriveGroup, next)),
+                         [](const auto&) {});
+    });
+  }
+
+  OrderedJson counts(bool as_planned) const {
+    OrderedJson list = OrderedJson::array();
+    for (const auto& [name, target] : targets_)
+      list.push_back({{"topic", name}, {"records", as_planned ? target.planned : target.sent}});
+    return list;
+  }
+  client::Connection& connection() { return connection_; }
+
+ private:
+  struct Range {
+    std::string partition;
+    std::uint64_t first = 0;
+    std::uint64_t end = 0;
+  };
+  struct Target {
+    std::uint32_t partitions = 0;
+    std::uint64_t planned = 0;
+    std::uint64_t in_flight = 0;
+    std::uint64_t sent = 0;
+  };
+  using AfterPage = std::function<client::Result<void>(const Range& range, std::uint64_t next)>;
+
+  static std::uint32_t partition_for(const Letter& letter, std::uint32_t count) {
+    if (letter.partition && *letter.partition < count) return static_cast<std::uint32_t>(*letter.partition);
+    return letter.record.key ? client::partition_of_key(*letter.record.key, count) : 0;
+  }
+
+  /// Later records are left out, so that one which fails again at once is not sent in a circle.
+  client::Result<Range> range_of(const std::string& partition) {
+    const auto end = offset_of_position(connection_, partition, "latest");
+    const auto start = end ? offset_of_position(connection_, partition, "earliest") : end;
+    const auto first =
+        start && !options_.from.empty() ? offset_of_position(connection_, partition, options_.from) : start;
+    const auto until =
+        first && !options_.until.empty() ? offset_of_position(connection_, partition, options_.until) : end;
+    if (!first || !until) return std::unexpected((first ? until : first).error());
+    Range range{partition, *first, std::min(*end, *until)};
+    const auto groups = uses_group_ ? ask_json(connection_, "CURSORS " + partition) : OrderedJson::array();
+    if (!groups) return std::unexpected(groups.error());
+    for (const OrderedJson& group : *groups) {
+      if (group.at("group") == kRedriveGroup)
+        range.first = std::max(range.first, group.at("offset").get<std::uint64_t>());
+    }
+    // A run that may not commit would send its records again and again.
+    const auto may_commit =
+        uses_group_ && !options_.dry_run && range.first < range.end
+            ? ask(connection_, fmt::format("COMMIT {} {} {}", partition, kRedriveGroup, range.first))
+            : std::string();
+    return transformed(may_commit, [&range](const auto&) { return range; });
+  }
+
+  client::Result<Letter> addressed_letter(const Range& range, const client::Record& record) {
+    Letter letter = letter_of(record);
+    if (!options_.to.empty() && std::exchange(letter.topic, options_.to) != options_.to) letter.partition.reset();
+    if (!client::check_topic(letter.topic) || letter.topic == options_.topic) {
+      return client::invalid_request(fmt::format(
+          "offset {} of {} does not name another topic that it came from: give --to", record.offset, range.partition));
+    }
+    if (Target& target = targets_[letter.topic]; target.partitions == 0) {
+      auto described = ask(connection_, "DESCRIBE " + letter.topic);
+      if (!described)
+        described.error().text +=
+            printable(fmt::format(" ({}, to which offset {} would go)", letter.topic, record.offset));
+      if (!described) return std::unexpected(described.error());
+      target.partitions = client::partitions_in(*described);
+    }
+    return letter;
+  }
+
+  client::Result<void> for_each_letter(const std::function<void(const Letter&)>& take, const AfterPage& after_page) {
+    for (const Range& range : ranges_) {
+      for (std::uint64_t next = range.first; next < range.end;) {
+        const auto page =
+            client::records_of(connection_.call(fmt::format("FETCH {} {} max=1000 gaps=1", range.partition, next)));
+        if (!page) return std::unexpected(page.error());
+        for (const client::Record& record : *page) {
+          if (record.offset >= range.end || !options_.filter.accepts(record)) continue;
+          const auto letter = addressed_letter(range, record);
+          if (!letter) return std::unexpected(letter.error());
+          take(*letter);
+        }
+        if (page->next_offset() <= next) break;
+        next = std::min(page->next_offset(), range.end);
+        if (auto done = after_page ? after_page(range, next) : client::Result<void>(); !done) return done;
+      }
+    }
+    return {};
+  }
+
+  const RedriveOptions& options_;
+  const bool uses_group_;
+  client::Connection connection_;
+  client::Producer producer_;
+  std::vector<Range> ranges_;
+  std::map<std::string, Target> targets_;
+};
+
+std::string counts_text(const OrderedJson& counts, std::string_view verb) {
+  std::string text = counts.empty() ? "there is no record to send back\n" : "";
+  for (const OrderedJson& one : counts)
+    text += fmt::format("records {} to {}: {}\n", verb, cell_of(one, "topic"), with_commas(one.at("records")));
+  return printable(text);
+}
+
+}  // namespace
+
+ExitStatus run_redrive(client::Options connection, const RedriveOptions& options) {
+  connection.max_frame_bytes = limits::kMaxSkippedFrameBytes;
+  connection.null_headers = true;
+  Redrive redrive(connection, options);
+  if (const auto planned = redrive.plan(); !planned) return report(planned.error(), RequestKind::kOther, options.topic);
+  const OrderedJson planned = redrive.counts(true);
+  if (!options.dry_run && !planned.empty() && !options.yes && is_interactive()) {
+    print_stderr("{}Every group of those topics will read them.\n", counts_text(planned, "to send"));
+    if (!agrees_to(redrive.connection(), "Go on")) return report(ExitStatus::kRefused, "nothing was sent");
+  }
+  const client::Result<void> sent = options.dry_run ? client::Result<void>() : redrive.send();
+  const OrderedJson counts = redrive.counts(options.dry_run);
+  const ExitStatus printed = options.json ? print_json({{"dry_run", options.dry_run}, {"topics", counts}})
+                                          : print_text(counts_text(counts, options.dry_run ? "to send" : "sent"));
+  if (sent) return printed;
+  report(sent.error(), RequestKind::kOther, options.topic);
+  return report(ExitStatus::kRefused, "up to 1,000 more records may have been sent, which another run sends again");
+}
+
+}  // namespace walrus::cli

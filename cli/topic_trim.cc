@@ -1,0 +1,137 @@
+#include "cli/topic_trim.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/standard_streams.h"
+#include "cli/changes.h"
+#include "cli/console.h"
+#include "cli/one_off.h"
+#include "cli/question.h"
+
+namespace walrus::cli {
+namespace {
+
+/// A time in the future is a mistake: it would delete all records.
+bool is_in_the_future(std::string_view position) {
+  constexpr auto kMaxClockSkew = std::chrono::minutes(1);
+  std::int64_t milliseconds = 0;
+  if (!position.starts_with('@')) return false;
+  std::from_chars(position.data() + 1, position.data() + position.size(), milliseconds);
+  const auto limit = std::chrono::system_clock::now() + kMaxClockSkew;
+  return milliseconds > std::chrono::floor<std::chrono::milliseconds>(limit).time_since_epoch().count();
+}
+
+bool is_offset(const std::string& position) { return position.find_first_not_of("0123456789") == std::string::npos; }
+
+/// `topic trim TOPIC POSITION` of earlier versions: whole segments of one partition.
+ExitStatus trim_segments(client::Connection& connection, const TopicCommandOptions& options) {
+  const auto found = offset_of_position(connection, options.topic, options.before);
+  if (!found) return report(found.error(), RequestKind::kOther, options.topic);
+  const std::string offset = std::to_string(*found);
+  const std::string request = fmt::format("TRIM {} {}", options.topic, offset);
+  if (const auto ended = confirm_deletions(connection, request, options.preview, options.topic)) return *ended;
+  const OrderedJson before = ask_json(connection, "DESCRIBE " + options.topic).value_or(OrderedJson());
+  const auto start = ask(connection, request);
+  if (!start) return report(start.error(), RequestKind::kOther, options.topic);
+  if (*start != offset || before.contains("partitions")) {
+    print_error(
+        "this deletes only whole segments, of one partition. With --before, it deletes up to that record in all");
+  }
+  std::vector<Change> changes;
+  if (cell_of(before, "start_offset") != *start) {
+    changes.push_back(
+        {.subject = "partition " + options.topic, .values = {{"start", cell_of(before, "start_offset"), *start}}});
+  }
+  return print_changes(changes, options.json, "no whole segment lies before that position", *start);
+}
+
+/// Adds the preview of one partition to that of its topic.
+void add_preview(OrderedJson& sum, const OrderedJson& one) {
+  if (sum.is_null() || sum.at("topics").empty()) {
+    sum = one;
+    return;
+  }
+  for (const OrderedJson& loss : one.at("topics")) {
+    OrderedJson& total = sum.at("topics").at(0);
+    for (const char* name : {"records", "of_records", "uncounted_partitions"}) {
+      total[name] = total.at(name).get<std::uint64_t>() + loss.at(name).get<std::uint64_t>();
+    }
+    std::map<std::string, std::uint64_t> unread;
+    for (const OrderedJson& groups : {total.at("groups"), loss.at("groups")}) {
+      for (const OrderedJson& group : groups) unread[group.at("name")] += group.at("unread").get<std::uint64_t>();
+    }
+    total["groups"] = OrderedJson::array();
+    for (const auto& [name, count] : unread) total["groups"].push_back({{"name", name}, {"unread", count}});
+  }
+}
+
+ExitStatus trim_exactly(client::Connection& connection, const TopicCommandOptions& options) {
+  auto listed = get_all_pages(connection, api_path({"topics", options.topic, "partitions"}), "partitions");
+  if (!listed) return report(listed.error(), RequestKind::kOther, options.topic);
+  OrderedJson partitions = listed->at("partitions");
+  if (options.partition >= partitions.size()) {
+    return report(ExitStatus::kRefused,
+                  fmt::format("{} has the partitions 0 to {}", options.topic, partitions.size() - 1));
+  }
+  if (options.partition) partitions = OrderedJson::array({partitions.at(*options.partition)});
+  if (partitions.size() > 1 && is_offset(options.before)) {
+    return report(ExitStatus::kUsage, "an offset belongs to one partition: choose it with --partition");
+  }
+  const auto trim = [&](const OrderedJson& partition, bool dry_run) {
+    // Records that come while the user is asked are not among those that were counted.
+    const bool has_end = options.before == "latest" && !partition.at("end").is_null();
+    return call_api(connection, "POST", api_path({"topics", options.topic, "trim"}),
+                    {{"partition", partition.at("partition")},
+                     {"before", has_end ? cell_of(partition, "end") : options.before},
+                     {"dry_run", dry_run}});
+  };
+  OrderedJson preview;
+  std::uint64_t records = 0;
+  for (const OrderedJson& partition : partitions) {
+    const auto counted = trim(partition, true);
+    if (!counted) return report(counted.error(), RequestKind::kOther, options.topic);
+    add_preview(preview, *counted);
+    if (partition.at("end").is_number())
+      records += partition.at("end").get<std::uint64_t>() - partition.at("start").get<std::uint64_t>();
+  }
+  for (OrderedJson& loss : preview.at("topics"))
+    loss["of_records"] = std::max(records, loss.at("of_records").get<std::uint64_t>());
+  if (options.preview.dry_run) return print_preview(json_line(preview), options.json);
+  if (const std::string losses = preview_text(json_line(preview));
+      !losses.empty() && !options.preview.yes && is_interactive()) {
+    print_stderr("{}", losses);
+    if (!agrees_to(connection, "Go on")) return report(ExitStatus::kRefused, "nothing was changed");
+  }
+  std::vector<Change> changes;
+  for (const OrderedJson& partition : partitions) {
+    const auto trimmed = trim(partition, false);
+    if (!trimmed) {
+      if (!changes.empty()) print_changes(changes, options.json, {});
+      return report(trimmed.error(), RequestKind::kOther, options.topic);
+    }
+    if (trimmed->at("start") == partition.at("start")) continue;
+    changes.push_back({.subject = fmt::format("partition {} of {}", cell_of(partition, "partition"), options.topic),
+                       .values = {{"start", cell_of(partition, "start"), cell_of(*trimmed, "start")}}});
+  }
+  return print_changes(changes, options.json, "no record lies before that position");
+}
+
+}  // namespace
+
+ExitStatus trim_topic(client::Connection& connection, const TopicCommandOptions& options) {
+  if (is_in_the_future(options.before)) {
+    return report(ExitStatus::kUsage,
+                  "nothing was trimmed: that time lies in the future; say latest when all records are to go");
+  }
+  return options.is_exact ? trim_exactly(connection, options) : trim_segments(connection, options);
+}
+
+}  // namespace walrus::cli

@@ -1,0 +1,16 @@
+// Helps with a command line that CLI11 alone would not understand. Pure.
+#pragma once
+
+#include <CLI/CLI.hpp>
+
+#include <string>
+#include <vector>
+
+namespace walrus::cli {
+
+/// "help topic list" and "topic help" become "topic list --help" and "topic --help".
+std::vector<std::string> with_help_as_flag(const CLI::App& app, std::vector<std::string> words);
+/// What is wrong, and where to read on.
+std::string usage_error(const CLI::App& app, const CLI::ParseError& error);
+
+}  // namespace walrus::cli
