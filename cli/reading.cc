@@ -113,7 +113,7 @@ class Reading {
     if (!options_.from.empty()) return {};
     const auto start = page("FETCH " + partition_name() + " earliest max=1 bytes=1");
     if (!start) return std::unexpected(start.error());
-    const auto first = first_of_last(first_of(*start), end->end_offset());
+    const auto first = first_of_last(first_of(*start), position().stop_at.value_or(end->end_offset()));
     if (!first) return std::unexpected(first.error());
     position().next = *first;
     position().fetch_from = std::to_string(position().next);
