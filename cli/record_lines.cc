@@ -35,12 +35,14 @@ RecordLines::RecordLines(client::Connection& connection, const std::string& name
     only_partition_ = split->index;
   }
   const bool is_shown = options.format == LineOptions::Format::kText && ::isatty(STDOUT_FILENO) == 1;
-  if (options.decodes || is_shown) decoder_.emplace(connection, topic_, options.registry);
+  if (!options.decodes && !is_shown) return;
+  values_.emplace(connection, topic_, options.registry);
+  keys_.emplace(connection, topic_, options.registry);
 }
 
 DecodedRecord RecordLines::decode(const client::Record& record) {
-  if (!decoder_) return {};
-  auto value = decoder_->decode(record.value);
+  if (!values_ || !keys_) return {};
+  auto value = values_->decode(record.value);
   if (!value) {
     has_failed_ = options_.decodes;
     if (reported_.size() < kMaxReportedCauses && reported_.insert(value.error().detail).second) {
@@ -48,7 +50,7 @@ DecodedRecord RecordLines::decode(const client::Record& record) {
     }
   }
   // Many keys are numbers, which only seem to begin with a schema id.
-  return {.key = decoder_->decode(record.key.value_or("")).value_or(std::nullopt),
+  return {.key = keys_->decode(record.key.value_or("")).value_or(std::nullopt),
           .value = std::move(value).value_or(std::nullopt)};
 }
 

@@ -50,7 +50,8 @@ class RecordLines {
   std::string topic_;
   std::optional<std::uint32_t> only_partition_;
   std::optional<std::uint32_t> partition_count_;  // with only_partition_
-  std::optional<RegistryDecoder> decoder_;
+  std::optional<RegistryDecoder> values_;
+  std::optional<RegistryDecoder> keys_;  // apart, so that keys cannot use up the lookups of unknown ids
   std::set<std::string> reported_;
   bool has_failed_ = false;
   std::string line_;
