@@ -156,9 +156,13 @@ class Redrive {
   client::Result<Letter> addressed_letter(const Range& range, const client::Record& record) {
     Letter letter = letter_of(record);
     if (!options_.to.empty() && std::exchange(letter.topic, options_.to) != options_.to) letter.partition.reset();
-    if (!client::check_topic(letter.topic) || letter.topic == options_.topic) {
-      return client::invalid_request(fmt::format(
-          "offset {} of {} does not name another topic that it came from: give --to", record.offset, range.partition));
+    if (letter.topic == options_.topic || options_.topic.starts_with(letter.topic + "#")) {
+      return client::invalid_request(
+          fmt::format("offset {} would go to {} itself: name another topic with --to", record.offset, letter.topic));
+    }
+    if (!client::check_topic(letter.topic)) {
+      return client::invalid_request(fmt::format("offset {} of {} does not name the topic that it came from: give --to",
+                                                 record.offset, range.partition));
     }
     if (Target& target = targets_[letter.topic]; target.partitions == 0) {
       auto described = ask(connection_, "DESCRIBE " + letter.topic);
