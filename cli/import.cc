@@ -33,6 +33,12 @@ class Importer {
       fmt::print(stderr, "{} records had \"transaction\":\"unknown\" and may have been aborted; all readers see them\n",
                  of_unknown_transactions_);
     }
+    if (misplaced_keys_ > 0) {
+      fmt::print(stderr,
+                 "{} records with a key kept their partition, although the topic has another number of partitions; "
+                 "produce --format json places them by key\n",
+                 misplaced_keys_);
+    }
     if (read && written) return ExitStatus::kOk;
     print_error(fmt::format("stopped at line {}", lines.line_number()));
     return report((written ? read : written).error(), RequestKind::kWrite, topic_);
@@ -61,7 +67,10 @@ class Importer {
     const std::string& topic = topic_.empty() ? from.topic : topic_;
     if (topic.empty()) return client::invalid_request("the line has no topic: name one with --topic");
     auto partition = static_cast<std::uint32_t>(from.partition.value_or(0));
-    if (auto there = ensure_partition(topic, partition); !there) return there;
+    if (auto there = ensure_partition(topic, partition, from.partition_count); !there) return there;
+    if (from.key && from.partition && from.partition_count != 0 && from.partition_count != targets_[topic].partitions) {
+      ++misplaced_keys_;
+    }
     if (!from.partition && from.key) partition = client::partition_of_key(*from.key, targets_[topic].partitions);
     of_unknown_transactions_ += from.of_unknown_transaction ? 1 : 0;
     producer_.send(client::partition_name(topic, partition), producer_record_of(from),
@@ -77,7 +86,7 @@ class Importer {
 
   /// Only a topic that this run has created gets more partitions: in any other topic, keys would move to other
   /// partitions.
-  client::Result<void> ensure_partition(const std::string& name, std::uint32_t partition) {
+  client::Result<void> ensure_partition(const std::string& name, std::uint32_t partition, std::uint64_t former_count) {
     Target& topic = targets_[name];
     if (topic.partitions == 0) {
       if (auto valid = client::check_topic(name); !valid) return valid;
@@ -87,6 +96,9 @@ class Importer {
       const auto count = count_partitions(connection_, name);
       if (!count) return std::unexpected(count.error());
       topic.partitions = *count;
+    }
+    if (topic.created && former_count > partition && former_count <= limits::kMaxPartitions) {
+      partition = static_cast<std::uint32_t>(former_count - 1);
     }
     if (partition < topic.partitions) return {};
     if (!topic.created) {
@@ -105,6 +117,7 @@ class Importer {
   const std::string topic_;
   std::map<std::string, Target> targets_;
   std::uint64_t of_unknown_transactions_ = 0;
+  std::uint64_t misplaced_keys_ = 0;
   std::atomic<std::uint64_t> stored_ = 0;
   std::atomic<bool> failed_ = false;
   client::Connection connection_;
