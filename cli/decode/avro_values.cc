@@ -14,6 +14,7 @@ namespace {
 constexpr std::size_t kMaxDecimalBytes = 64;
 constexpr std::uint64_t kMaxDecimalScale = 200;
 constexpr std::int64_t kSecondsOfDay = 86'400;
+constexpr std::int64_t kDaysToYear1000 = -354'285;
 constexpr std::int64_t kDaysToYear10000 = 2'932'897;
 
 }  // namespace
@@ -21,7 +22,7 @@ constexpr std::int64_t kDaysToYear10000 = 2'932'897;
 std::string json_string(std::string_view text) { return json_line(text); }
 
 std::string avro_integer_json(std::int64_t value, std::string_view logical_type) {
-  if (value >= 0 && value < kDaysToYear10000 && logical_type == "date") {
+  if (value >= kDaysToYear1000 && value < kDaysToYear10000 && logical_type == "date") {
     return fmt::format("\"{:%F}\"", fmt::gmtime(static_cast<std::time_t>(value * kSecondsOfDay)));
   }
   const int digits = logical_type == "timestamp-millis"   ? 3
@@ -29,9 +30,12 @@ std::string avro_integer_json(std::int64_t value, std::string_view logical_type)
                      : logical_type == "timestamp-nanos"  ? 9
                                                           : 0;
   const std::int64_t per_second = digits == 3 ? 1'000 : digits == 6 ? 1'000'000 : 1'000'000'000;
-  if (digits == 0 || value < 0 || value / per_second >= kDaysToYear10000 * kSecondsOfDay) return std::to_string(value);
-  return fmt::format("\"{:%FT%T}.{:0{}}Z\"", fmt::gmtime(static_cast<std::time_t>(value / per_second)),
-                     value % per_second, digits);
+  const std::int64_t fraction = (value % per_second + per_second) % per_second;
+  const std::int64_t seconds = value / per_second - (value % per_second < 0 ? 1 : 0);
+  if (digits == 0 || seconds < kDaysToYear1000 * kSecondsOfDay || seconds >= kDaysToYear10000 * kSecondsOfDay) {
+    return std::to_string(value);
+  }
+  return fmt::format("\"{:%FT%T}.{:0{}}Z\"", fmt::gmtime(static_cast<std::time_t>(seconds)), fraction, digits);
 }
 
 std::string avro_bytes_json(std::string_view bytes) {
