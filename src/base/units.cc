@@ -17,9 +17,13 @@ constexpr double kLargestAmount = 0x1p60;
 
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
+bool begins_with_number(std::string_view text) {
+  return !text.empty() && (text.front() == '.' || (text.front() >= '0' && text.front() <= '9'));
+}
+
 /// Removes a number and the letters after it from the front of `text`.
 std::optional<std::pair<double, std::string_view>> take_amount(std::string_view& text) {
-  if (text.empty() || text.front() < '0' || text.front() > '9') return std::nullopt;
+  if (!begins_with_number(text)) return std::nullopt;
   double number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, std::chars_format::fixed);
   if (error != std::errc{}) return std::nullopt;
@@ -36,6 +40,7 @@ double milliseconds_in(std::string_view typed) {
       {"second", 1e3}, {"minute", 60e3}, {"hour", 3'600e3}, {"day", 86'400e3}, {"week", 604'800e3}};
   std::string unit = lower_case(typed);
   if (unit == "ms") return 1;
+  if (unit == "hr" || unit == "hrs") unit = "hour";
   if (unit.size() > 3 && unit.ends_with('s')) unit.pop_back();
   for (const auto& [name, milliseconds] : kUnits) {
     if (!unit.empty() && typed != "M" && name.starts_with(unit)) return milliseconds;
@@ -58,8 +63,9 @@ Result<std::uint64_t> parse_size(std::string_view text) {
       if (unit.starts_with('i')) unit.remove_prefix(1);
     }
     const bool is_fraction = number > 0 && number < 1;  // as 0 it might mean no limit
-    if ((unit.empty() || unit == "b") && number <= kLargestAmount && !is_fraction)
+    if ((unit.empty() || unit == "b") && number <= kLargestAmount && !is_fraction) {
       return static_cast<std::uint64_t>(std::round(number));
+    }
   }
   return fail(ErrorCode::kInvalidArgument, fmt::format("'{}' is not a size such as 268435456, 256MiB or 1.5GB", text));
 }
@@ -78,7 +84,7 @@ Result<std::uint64_t> parse_duration_ms(std::string_view text) {
 }
 
 Result<std::string> as_plain_number(std::string_view text, Unit unit) {
-  const bool has_unit = !text.empty() && text.front() >= '0' && text.front() <= '9' && is_letter(text.back());
+  const bool has_unit = begins_with_number(text) && is_letter(text.back());
   if (unit == Unit::kNone || !has_unit) return std::string(text);
   WALRUS_ASSIGN(const std::uint64_t number, unit == Unit::kBytes ? parse_size(text) : parse_duration_ms(text));
   if (unit != Unit::kSeconds) return std::to_string(number);

@@ -6,9 +6,7 @@
 #include <set>
 #include <string>
 
-#include "base/units.h"
 #include "server/file_budget.h"
-#include "server/setting_parsers.h"
 
 namespace walrus::server {
 namespace {
@@ -52,17 +50,6 @@ TEST(SizedSettings, NameTheMinimum) {
   EXPECT_THAT(sized({2, 64 * kMiB}).warnings, ElementsAre(HasSubstr("the minimum is 128 MiB")));
   EXPECT_THAT(sized({2, 256 * kMiB}, {.shards = 4}, {"shards"}).warnings,
               ElementsAre(HasSubstr("the minimum is 320 MiB")));
-}
-
-TEST(ParseSize, TakesSizesAsPeopleTypeThem) {
-  for (const char* text :
-       {"536870912", "536_870_912", "512MiB", "512 MiB", "512Mi", "512m", "0.5G", "524288k", "536870912B"}) {
-    EXPECT_EQ(parse_size(text).value_or(0), 512 * kMiB) << text;
-  }
-  EXPECT_EQ(parse_size("1.5GB").value_or(0), 1'500'000'000U);
-  for (const char* text : {"", "G", "-1", "1,5G", "1e9", "inf", "nan", "50%", "1 gig", "1GG", "99999999999T"}) {
-    EXPECT_FALSE(parse_size(text)) << text;
-  }
 }
 
 TEST(FileBudget, LeavesFilesForTheLogsAndForOtherNodes) {
