@@ -77,7 +77,7 @@ AdminLoop::AdminLoop(io::AsioLoop& loop, ThreadContext& shards, NodeSide node, s
                   },
               .max_listed_topics = shards.config.metrics_topics},
              all_sessions_, std::bind_front(&AdminLoop::call, this)),
-      diagnostics_(loop, shards.config, *metadata_, stats_),
+      diagnostics_(loop, shards.config, *metadata_, stats_, [&shards] { return shards.node.volume().reserve(); }),
       schemas_(loop, shards.config.schema_registry),
       tokens_(loop, self_, std::bind_front(&AdminLoop::call, this)),
       context_{.loop = loop,

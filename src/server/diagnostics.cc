@@ -129,8 +129,8 @@ io::Flow<> Diagnostics::test() {
 io::Flow<Diagnostics::Json> Diagnostics::test_volume(std::string directory) {
   if (!worker_) worker_ = io::make_thread_worker(loop_);
   const auto found = std::make_shared<DiskTest>();
-  const auto work = [found, directory]() -> Status {
-    WALRUS_ASSIGN(*found, test_disk(directory));
+  const auto work = [found, directory, reserve_bytes = reserve_bytes_()]() -> Status {
+    WALRUS_ASSIGN(*found, test_disk(directory, reserve_bytes));
     return {};
   };
   const Status tested = co_await io::completion<Status>([&](auto done) { worker_->start(work, done); });

@@ -5,9 +5,12 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include <cstddef>
+#include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "io/disk_worker.h"
 #include "server/config.h"
@@ -18,8 +21,9 @@ namespace walrus::server {
 class Diagnostics {
  public:
   /// The arguments outlive it.
-  Diagnostics(io::Loop& loop, const Config& config, metadata::MetadataClient& metadata, stats::Service& stats)
-      : loop_(loop), config_(config), metadata_(metadata), stats_(stats) {}
+  Diagnostics(io::Loop& loop, const Config& config, metadata::MetadataClient& metadata, stats::Service& stats,
+              std::function<std::uint64_t()> reserve_bytes)
+      : loop_(loop), config_(config), metadata_(metadata), stats_(stats), reserve_bytes_(std::move(reserve_bytes)) {}
 
   Result<std::string> answer(const stats::DiagnosticsQuery& query);
 
@@ -37,7 +41,8 @@ class Diagnostics {
   const Config& config_;
   metadata::MetadataClient& metadata_;
   stats::Service& stats_;
-  std::optional<log::Level> level_;  // in place of the configured one
+  const std::function<std::uint64_t()> reserve_bytes_;  // that writers leave free; SIGHUP may change it
+  std::optional<log::Level> level_;                     // in place of the configured one
   std::optional<io::TimePoint> level_until_;
   io::Timer level_timer_;
   std::string test_result_;  // empty while a test runs

@@ -50,7 +50,7 @@ const char* file_system_of(const struct statfs& volume) {
 
 }  // namespace
 
-Result<DiskTest> test_disk(const std::string& directory) {
+Result<DiskTest> test_disk(const std::string& directory, std::uint64_t reserve_bytes) {
   constexpr std::uint64_t kMaxMicroseconds = kTimeOfEachTest / std::chrono::microseconds(1);
   std::string path = directory + "/self_test.XXXXXX";
   const int file = ::mkostemp(path.data(), O_CLOEXEC);
@@ -76,7 +76,7 @@ Result<DiskTest> test_disk(const std::string& directory) {
 
   // Files in tmpfs count as the node's memory, and the node refuses writes before its volume is full.
   const auto block_bytes = static_cast<std::uint64_t>(volume.f_bsize);
-  const std::uint64_t needed = volume.f_blocks * block_bytes / 10 + 4 * kMaxTestBytes;
+  const std::uint64_t needed = std::max(volume.f_blocks * block_bytes / 10, reserve_bytes) + 4 * kMaxTestBytes;
   if (result.file_system == "tmpfs" || volume.f_bavail * block_bytes < needed) return result;
   std::uint64_t written = 0;
   std::uint64_t total_us = 0;

@@ -17,6 +17,7 @@ struct DiskTest {
   std::optional<std::uint64_t> bytes_per_second = {};
 };
 
-Result<DiskTest> test_disk(const std::string& directory);
+/// Writes at most 256 MiB, and only if far more than `reserve_bytes` stays free.
+Result<DiskTest> test_disk(const std::string& directory, std::uint64_t reserve_bytes);
 
 }  // namespace walrus::server
