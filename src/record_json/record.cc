@@ -69,7 +69,9 @@ Result<Record> take_record(Json& object) {
     record.partition = partition.get<std::uint64_t>();
   }
   if (const Json& time = object["timestamp_ms"]; !time.is_null()) {
-    if (!time.is_number_integer()) return invalid_record("timestamp_ms is not a whole number");
+    if (!time.is_number_integer() || (time.is_number_unsigned() && time.get<std::uint64_t>() > INT64_MAX)) {
+      return invalid_record("timestamp_ms is not a whole number of milliseconds since 1970");
+    }
     record.timestamp_ms = time.get<std::int64_t>();
   }
   for (const char* name : {"headers", "partition", "timestamp_ms"}) object.erase(name);

@@ -1,8 +1,11 @@
 """Writing, reading, waiting and following."""
 
+import http.server
 import json
+import ssl
+import threading
 
-from api_case import NDJSON, ApiCase, values
+from api_case import NDJSON, ApiCase, basic, values
 from kafka_port import batch
 from nodes import until
 
@@ -26,6 +29,20 @@ class Records(ApiCase):
             event = next(events)
             found += values(event["data"])
         return found, event["id"]
+
+    def test_timestamps_are_kept_on_request_within_the_topics_bounds(self):
+        old = {"value": "x", "timestamp_ms": 1_000}
+        self.api.write("t", [old], keep_times="true")
+        self.api.write("t", [old])
+        self.assertEqual([record["timestamp_ms"] == 1_000 for record in self.read()["records"]], [True, False])
+        self.api("PATCH /topics/t", {"configs": {"message.timestamp.before.max.ms": 60_000}})
+        for time, cause in ((1_000, "before.max.ms"), (10**15, "after.max.ms"), (2**63, "whole number"), ("1", "whole number")):
+            answer = self.api.with_headers(NDJSON).send(f"POST {RECORDS}", json.dumps({**old, "timestamp_ms": time}), keep_times="true")
+            self.refused(answer, 400, cause)
+        self.refused(self.api.send(f"POST {RECORDS}", "x", keep_times="true"), 400, "ndjson")
+        self.api("PATCH /topics/t", {"configs": {"message.timestamp.type": "LogAppendTime"}})
+        self.api.write("t", [old], keep_times="true")
+        self.assertGreater(self.read(2)["records"][0]["timestamp_ms"], 1_000)
 
     def test_curl_writes_and_reads(self):
         written = json.load(self.curl("-d", "hello", f"{self.api.url}{RECORDS}?key=k&header=a=1&header=a=2"))
@@ -157,3 +174,47 @@ class Records(ApiCase):
         self.api("PATCH /topics/t", {"configs": {"cleanup.policy": "compact"}})
         self.refused(self.api.send(f"POST {RECORDS}", "x"), 400, "needs a key")
         self.assertEqual(self.read()["end"], 0)
+
+
+class Registry(http.server.BaseHTTPRequestHandler):
+    COMMON = {"name": "common.proto", "subject": "a/b", "version": 1}
+    PAGES = {"/api/schemas/ids/1": {"schemaType": "PROTOBUF", "schema": "outer", "references": [COMMON]},
+             "/api/subjects/a%2Fb/versions/1": {"schema": "inner", "references": [COMMON]},
+             "/api/schemas/ids/2": {"schema": '"long"'},
+             "/api/schemas/ids/3": ["no schema"]}
+
+    def do_GET(self):
+        known = self.headers["Authorization"] == basic("walrus", "a secret")["Authorization"]
+        body = json.dumps(self.PAGES.get(self.path, {"error_code": 40403})).encode()
+        self.send_response(401 if not known else 200 if self.path in self.PAGES else 404)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
+
+
+class Schemas(ApiCase):
+    def test_a_schema_comes_from_the_registry_with_its_references(self):
+        trusted = self.certificate("registry")
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(trusted, self.folder / "registry.key")
+        registry = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Registry))
+        registry.socket = tls.wrap_socket(registry.socket, server_side=True)
+        threading.Thread(target=registry.serve_forever, args=[0.02]).start()
+        self.addCleanup(registry.shutdown)
+        login = self.folder / "registry.user"
+        login.write_text("walrus:a secret\r\n")
+        api = self.serve("--schema-registry-url", f"https://127.0.0.1:{registry.server_port}/api/", "--schema-registry-ca", trusted,
+                         "--schema-registry-user-file", login)
+        api("PUT /topics/t")
+        self.assertEqual(api("GET /topics/t/schemas/1"),
+                         {"id": 1, "type": "PROTOBUF", "schema": "outer", "references": [{"name": "common.proto", "schema": "inner"}]})
+        self.assertEqual(api("GET /topics/t/schemas/2")["type"], "AVRO")
+        self.refused(api.send("GET /topics/t/schemas/3"), 503, "no schema")
+        self.refused(api.send("GET /topics/t/schemas/4"), 404, "schemas/ids/4")
+        self.refused(api.send("GET /topics/missing/schemas/1"), 404)
+        self.assertNotIn("a secret", json.dumps(api("GET /nodes/1/diagnostics")))
+        login.write_text("walrus:wrong")
+        self.refused(api.send("GET /topics/t/schemas/1"), 503, "--schema-registry-user-file")

@@ -44,6 +44,7 @@ class TopicWrite {
     if (!record.key && partitions_.front()->topic->options.compacted) {
       return fail(ErrorCode::kInvalidArgument, "a record needs a key, since the topic has cleanup.policy=compact");
     }
+    if (record.timestamp_ms) WALRUS_TRY(check_time(*record.timestamp_ms));
     const auto count = static_cast<std::uint32_t>(partitions_.size());
     std::size_t chosen = record.key ? protocol::partition_of_key(*record.key, count) : keyless_;
     if (record.partition && !exchange_.parameters.has("partition")) {
@@ -99,6 +100,19 @@ class TopicWrite {
   }
 
  private:
+  /// The topic's bounds, as for Kafka's producers.
+  Status check_time(std::int64_t time_ms) const {
+    const auto& configs = partitions_.front()->topic->effective;
+    const std::int64_t now_ms = exchange_.context.loop.wall_ms();
+    if (time_ms > now_ms && time_ms - now_ms > configs.timestamp_after_ms) {
+      return fail(ErrorCode::kInvalidArgument, "timestamp_ms is further ahead than message.timestamp.after.max.ms");
+    }
+    if (configs.timestamp_before_ms && time_ms < now_ms - *configs.timestamp_before_ms) {
+      return fail(ErrorCode::kInvalidArgument, "timestamp_ms is older than message.timestamp.before.max.ms");
+    }
+    return {};
+  }
+
   Handled unexpected_end(Error error) {
     exchange_.context.counters.add_error(FrontEnd::kHttp, error.code);
     Json problem = problem_json(error, status_of(error.code));
@@ -114,6 +128,9 @@ class TopicWrite {
 };
 
 Status add_body(Exchange& exchange, TopicWrite& write) {
+  if (exchange.parameters.has("keep_times")) {
+    return fail(ErrorCode::kInvalidArgument, "keep_times needs application/x-ndjson, whose lines have a timestamp_ms");
+  }
   NewRecord record{.key = exchange.parameters.text("key"), .value = std::move(exchange.request.body)};
   for (const std::string& header : exchange.parameters.all("header")) {
     const auto equals = header.find('=');
