@@ -269,17 +269,25 @@ io::Flow<Status> alter_topic(Call call, std::string name, TopicChange change, To
   WALRUS_CO_TRY(co_await current_view(call, change.configs ? Action::kAlterTopicConfigs : Action::kAlterTopic, name));
   if (change.configs && has_options) WALRUS_CO_TRY(call.authorize(Action::kAlterTopic, name));
   const auto plan = [&](const View& view) { return plan_alteration(view, name, change, defaults, call.values); };
+  std::vector<ChangedValue> growth;
   if (change.partitions) {
     const bool has_more = change.replicas || change.configs || !change.aliased.empty();
     // Partitions cannot be taken away again, so a mistake in the rest must show first.
     if (const auto rest = has_more ? plan(*call.metadata.view()) : Command(); !rest) {
       co_return call.audited(Status(fail(rest.error())));
     }
-    const Status grown =
-        co_await propose(call, [&](const View& view) { return plan_growth(view, name, *change.partitions); });
+    const Status grown = co_await propose(call, [&](const View& view) {
+      const Result<metadata::TopicPtr> topic = topic_named(view, name);
+      if (topic && (*topic)->partitions != *change.partitions) {
+        growth = {{"partitions", std::to_string((*topic)->partitions), std::to_string(*change.partitions)}};
+      }
+      return plan_growth(view, name, *change.partitions);
+    });
+    call.values = growth;
     if (!grown || !has_more) co_return call.audited(grown);
   }
   const Status outcome = co_await propose(call, plan, OnConflict::kPlanAgain);
+  call.values.insert(call.values.end(), growth.begin(), growth.end());
   co_return call.audited(outcome);
 }
 
