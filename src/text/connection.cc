@@ -10,6 +10,7 @@
 
 #include "base/limits.h"
 #include "base/partition_name.h"
+#include "base/refusal_log.h"
 #include "base/version.h"
 #include "net/client/session_group.h"
 #include "protocol/name_word.h"
@@ -34,6 +35,18 @@ Connection::Connection(net::SessionGroup& group, net::ClientSession& session, Re
 
 // Frames.
 
+namespace {
+
+/// A short ApiVersions or Metadata request, with which Kafka's clients begin.
+bool is_kafka_greeting(std::string_view input) {
+  constexpr char kApiVersions = 18;
+  constexpr char kMetadata = 3;
+  return input.size() >= 6 && input[0] == 0 && input[1] == 0 && input[4] == 0 &&
+         (input[5] == kApiVersions || input[5] == kMetadata);
+}
+
+}  // namespace
+
 Connection::Taken Connection::take(std::string_view& input) {
   next_verb_.reset();
   while (!input.empty()) {
@@ -52,7 +65,13 @@ Connection::Taken Connection::take(std::string_view& input) {
         refuse({ErrorCode::kInvalidFrameLength, {}});
         break;
       case FrameDecoder::Event::kMustClose:
-        refuse({ErrorCode::kInvalidFrameLength, {}});
+        if (is_kafka_greeting(before)) {
+          // It would read any reply as a response of a gigabyte, and advise raising its limit.
+          log_refusal(fmt::format("client {} speaks Kafka's protocol to the client port; it needs the --kafka-port",
+                                  user_.caller()->address));
+        } else {
+          refuse({ErrorCode::kInvalidFrameLength, {}});
+        }
         return Taken::kBroken;
       case FrameDecoder::Event::kFrame:
         if (!take_request(step.text)) {
