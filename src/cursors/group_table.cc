@@ -107,7 +107,7 @@ void GroupTable::execute(const GroupCall& call, GroupDone done) {
   if (call.group == metadata::kSharedGroup) {
     if (call.is<verbs::Forget>()) return shared_->reset(partition->start(), std::move(done));
     if (!call.is<verbs::Read, verbs::Commit, verbs::Seek>()) {
-      return done(fail(ErrorCode::kInvalidArgument, "the group of GET stays what it is"));
+      return done(fail(ErrorCode::kInvalidArgument, "the group _shared cannot be a work queue"));
     }
   } else if (means_kafka_group(*view, *partition, call)) {
     return change_kafka_group(metadata_, context_->loop, *partition, context_->records.high_watermark(), call,

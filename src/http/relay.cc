@@ -20,7 +20,7 @@ class RelayChannel final : public Channel {
   Status check_memory() const override { return {}; }
   std::shared_ptr<const cursors::Requester> requester() override { return std::make_shared<cursors::Requester>(); }
   io::Flow<Status> stream(std::string /*events*/) override { co_return needs_admin_port(); }
-  Status check_private() const override { return needs_admin_port(); }
+  Status check_private() const override { return fail(ErrorCode::kUnsupported, "API takes no password; use SETUSER"); }
   io::Flow<Status> log_in(std::string /*user*/, std::string /*password*/) override { co_return needs_admin_port(); }
   io::Flow<Status> sign_in(access::IdentityProvider::SignIn /*sign_in*/) override { co_return needs_admin_port(); }
 
@@ -49,8 +49,9 @@ io::Flow<Result<std::string>> serve_relayed(Context& context, access::Caller cal
   Exchange exchange{context, channel, std::move(request), std::make_shared<access::Caller>(std::move(caller))};
   WALRUS_CO_ASSIGN(const std::vector<std::string> path, split_path(exchange.request.path()));
   const Route* const route = find_route(path, exchange).route;
-  if (route == nullptr || !can_be_relayed(*route))
+  if (route == nullptr || !can_be_relayed(*route)) {
     co_return fail(ErrorCode::kUnsupported, "no such administrative route");
+  }
   WALRUS_CO_TRY(check_arguments(*route, exchange));
   WALRUS_CO_TRY(exchange.parameters.add_body(body));
   WALRUS_CO_TRY(exchange.parameters.check_names(route->parameters));

@@ -69,9 +69,9 @@ class Connection final : public net::ClientProtocol {
   io::Duration throttle_after(std::size_t response_bytes);
   bool reserve_for_frame(std::size_t whole);
   bool may_begin(std::int16_t key) const;
+  Taken refuse_text_client();
   /// False when the request must wait for earlier responses, a Produce for its admission, or a Fetch for the
   /// response budget.
-  Taken refuse_text_client();
   bool take_request(std::string_view request);
   /// After SaslHandshake v0, clients send raw SASL messages, each prefixed with its length.
   void take_bare_login_message(std::string_view message);

@@ -62,8 +62,9 @@ class Download {
     for (const Json& reference : schema.at("references")) {
       const std::string name = text_in(reference, "name");
       if (!seen_.insert(name).second) continue;
-      if (seen_.size() > kMaxReferences)
+      if (seen_.size() > kMaxReferences) {
         return registry_error(fmt::format("names more than {} references", kMaxReferences));
+      }
       const bool has_version = reference.contains("version") && reference.at("version").is_number_unsigned();
       WALRUS_ASSIGN(const Json found,
                     get(fmt::format("/subjects/{}/versions/{}", http_client::url_encoded(text_in(reference, "subject")),

@@ -12,8 +12,9 @@ void ConnectionRates::add_to(std::span<Connection> connections, io::TimePoint no
   expire(now);
   if (listings_.empty() || now - listings_.back().at >= kMinInterval) {
     Listing& listing = listings_.emplace_back(Listing{.at = now, .received_and_sent = {}});
-    for (const Connection& one : connections)
+    for (const Connection& one : connections) {
       listing.received_and_sent[one.id()] = {one.received_bytes(), one.sent_bytes()};
+    }
     if (listings_.size() > 2) listings_.pop_front();
   }
   if (listings_.size() < 2) return;

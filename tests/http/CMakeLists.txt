@@ -10,3 +10,4 @@ foreach(name port topics records groups cluster access transactions mirrors oaut
   http_test(${name})
 endforeach()
 http_test(disconnect)
+http_test(client_port)

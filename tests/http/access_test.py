@@ -28,7 +28,7 @@ class Access(ApiCase):
 
     def test_every_operation_needs_a_login_and_a_permission(self):
         self.root("PUT /topics/1")
-        filtered = {("GET", "/v1/transactions"), ("GET", "/v1/topics"), ("GET", "/v1/groups")}
+        filtered = {("GET", "/v1/transactions"): 200, ("GET", "/v1/topics"): 200, ("GET", "/v1/groups"): 200, ("GET", "/v1/groups/{group}"): 404}
         for method, path in OPERATIONS:
             if path in ("/v1/login", "/v1/login/oidc", "/v1/openapi.json"):
                 continue
@@ -36,7 +36,7 @@ class Access(ApiCase):
                 query = "?partitions=2" if method == "PATCH" and "/topics" in path else ""
                 request = method + " " + re.sub(r"{\w+}", "1", path.removeprefix("/v1")) + query
                 self.refused(self.nobody.send(request), 401)
-                self.assertEqual(self.ann.send(request).status, 200 if (method, path) in filtered else 403)
+                self.assertEqual(self.ann.send(request).status, filtered.get((method, path), 403))
         self.assertEqual(self.ann("GET /topics")["topics"], [])
         self.assertTrue(self.nobody("GET /login")["needs_login"])
         self.assertIn("Basic", self.nobody.send("GET /topics").headers["WWW-Authenticate"])
@@ -99,6 +99,7 @@ class Access(ApiCase):
             return by_cli, self.ann("GET /topics/t")["lag_records"], self.ann.send("GET /topics/t/groups/theirs").status
 
         self.assertEqual(seen(), (["ours"], 1, 404))
+        self.refused(self.ann.send("GET /groups/theirs"), 404)
         self.root("POST /acls", {"user": "ann", "operation": "describe", "resource": "cluster"})
         self.assertEqual(seen(), (["ours", "theirs"], 3, 200))
 
@@ -109,6 +110,7 @@ class Access(ApiCase):
         page = until(lambda: 'lag_records{topic="",group="theirs",kind="cursor"} 4\n' in
                      (text := self.curl("-u", "ann:ann's secret", self.ann.url.replace("/v1", "/metrics")).read()) and text, "the sum")
         self.assertNotIn("hidden", page)
+        self.assertEqual(self.ann("GET /groups/theirs")["topics"], ["t"])
         self.assertIn('walrus_topic_records_total{topic="",direction="in"} 4\n', page)
         self.assertIn('walrus_topic_records_total{topic="t",direction="in"} 3\n', page)
 
@@ -120,6 +122,21 @@ class Access(ApiCase):
         for _ in range(3):
             self.ann("GET /topics/t/records/0")
         self.assertGreater(time.monotonic() - began, 0.9)  # 100,000 bytes precede the last request; load only adds time
+
+    def test_quotas_are_set_listed_and_removed(self):
+        quotas = [{"user": "ann", "producer_byte_rate": 1_000, "consumer_byte_rate": 2_000}, {"user": "", "consumer_byte_rate": 3_000},
+                  {"user": "ann", "client_id": "shop", "producer_byte_rate": 4_000}, {"ip": "192.0.2.1", "connection_creation_rate": 5}]
+        for quota in quotas:
+            self.root("PATCH /quotas", quota)
+        self.assertCountEqual(self.root("GET /quotas")["quotas"], quotas)
+        self.root("PATCH /quotas", user="User:ann", producer_byte_rate=0)
+        self.root("PATCH /quotas", ip="192.0.2.1", connection_creation_rate=0)
+        for wrong, cause in (({"user": "ann"}, "producer_byte_rate"), ({"producer_byte_rate": 1}, ""), ({"user": "ann", "producer_byte_rate": -1}, "rate"),
+                             ({"ip": "192.0.2.0/24", "connection_creation_rate": 1}, "IP address"), ({"user": "ann", "connection_creation_rate": 1}, "")):
+            self.refused(self.root.send("PATCH /quotas", wrong), 400, cause)
+        self.root("POST /acls", user="ann", operation="describe_configs", resource="cluster")
+        self.assertCountEqual(self.ann("GET /quotas")["quotas"], [{"user": "ann", "consumer_byte_rate": 2_000}, *quotas[1:3]])
+        self.refused(self.ann.send("PATCH /quotas", user="ann", consumer_byte_rate=0), 403)
 
     def test_a_token_works_on_other_nodes_and_ends_with_logout_password_or_user(self):
         other = Api(self.start(number=2, first=self.root.node))

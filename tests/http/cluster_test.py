@@ -2,7 +2,8 @@
 
 import json
 
-from api_case import NDJSON, Api, ApiCase, lines, values
+from api_case import NDJSON, Api, ApiCase, basic, lines, values
+from node_case import ROOT_PASSWORD
 from nodes import Client, until
 
 
@@ -16,6 +17,53 @@ class OneNode(ApiCase):
         self.assertEqual(set(api("GET /history", topic="t", group="g")["series"]), {"lag_records", "lag_seconds"})
         self.refused(api.send("GET /history", range="1y"), 400, "range")
         self.refused(api.send("GET /history", topic="u"), 404)
+
+    def test_the_log_level_returns_by_itself_and_hides_no_audit_line(self):
+        api, path = self.serve(), "/nodes/1/log-level"
+        configured = {"node": 1, "level": "info", "configured": "info", "remaining_ms": None}
+        self.assertEqual(api(f"GET {path}"), configured)
+        self.assertGreater(api(f"PUT {path}", level="OFF")["remaining_ms"], 800_000)
+        api("PUT /topics/audited")
+        self.await_log(api.node, "PUT /v1/topics/audited")
+        self.assertEqual(api(f"PUT {path}", {"level": "debug", "for": 0}), {**configured, "level": "debug"})
+        self.assertEqual(api(f"DELETE {path}"), configured)
+        self.assertEqual(api(f"PUT {path}", {"level": "trace", "for": 100})["level"], "trace")
+        until(lambda: api(f"GET {path}") == configured, "the time is over")
+        self.refused(api.send(f"PUT {path}", level="loud"), 400, "loud")
+        self.refused(api.send("GET /nodes/9/log-level"), 404, "node 9")
+
+    def test_diagnostics_have_settings_and_log_but_no_secret_and_no_record(self):
+        node = self.start_secured("--cluster-name", "shop prod", "--default-retention-ms", "7d", "--default-retention-bytes", "1GiB")
+        api = Api(node, basic("root", ROOT_PASSWORD))
+        self.assertEqual(api("GET /login")["cluster_name"], "shop prod")
+        api("PUT /nodes/1/log-level", level="trace")
+        api("PUT /users/ann", {"password": "private password"})
+        api("PUT /topics/t")
+        api.write("t", [{"key": "private key", "value": "private value"}])
+        api("GET /topics/t/records", contains="private text")
+        self.refused(api.with_headers(basic("ann", "private guess")).send("GET /topics"), 401)
+        found = api("GET /nodes/1/diagnostics")
+        self.assertNotRegex(json.dumps(found), f"private|{ROOT_PASSWORD}")
+        self.assertIn("PUT /v1/users/ann", "".join(found["log"]))
+        self.assertEqual([row["value"] for row in found["settings"] if row["name"] == "default-retention-ms"], ["7d"])
+        options = api("GET /topics/t")["options"]
+        self.assertEqual((options["retention_ms"], options["retention_bytes"]), (7 * 86_400_000, 1 << 30))
+
+    def test_connections_are_sorted_by_their_rate(self):
+        api = self.serve()
+        api("PUT /topics/t")
+        earlier, busy = Client([api.node]), Client([api.node])
+        earlier.ask("PUT t " + "x" * 60_000)
+        self.assertIsNone(api("GET /connections")["connections"][0]["received_bytes_per_second"])
+        busy.ask("PUT t " + "x" * 10_000)
+        first, *others = api("GET /connections", sort="rate")["connections"]
+        self.assertEqual(first["received_bytes"], 10_010)
+        self.assertGreater(first["received_bytes_per_second"], 0)
+        self.assertIn((60_010, 0), [(row["received_bytes"], row["received_bytes_per_second"]) for row in others])
+
+    def test_the_self_test_keeps_away_from_the_reserve(self):
+        api = self.serve("--disk-reserve-bytes", "1000TiB")
+        self.assertEqual([disk["bytes_per_second"] for disk in api("POST /nodes/1/self-test")["disks"]], [None])
 
 
 class ThreeNodes(ApiCase):
@@ -46,6 +94,10 @@ class ThreeNodes(ApiCase):
         for method in ("PUT", "DELETE"):
             one(f"{method} {path}/drain")
             until(lambda: other(f"GET {path}")["draining"] == (method == "PUT"), "the other node knows it")
+        tested = one(f"POST {path}/self-test")
+        self.assertEqual([disk["median_sync_us"] > 0 for disk in tested["disks"]], [True])
+        self.assertCountEqual([link["node"] for link in tested["links"] if link["bytes_per_second"]], [api.node.number for api in self.others])
+        self.assertEqual(list(self.folder.rglob("self_test*")), [])
         self.refused(one.send("GET /nodes/9"), 404)
         self.refused(one.send("GET /nodes/x"), 400, "node")
         self.refused(one.send("POST /topics/t/recover"), 400, "lose_data")

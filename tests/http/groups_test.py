@@ -67,6 +67,11 @@ class Groups(ApiCase):
         group = until(lambda: (told := api(f"GET {GROUP}"))["assignments"] and told, "the member is stored")
         self.assertEqual([(member["client_id"], member["partitions"]) for member in group["assignments"]], [("reader", [0])])
         self.assertEqual((group["kind"], group["lag_records"]), ("kafka", 3))
+        for topic in "unread", "u":
+            api(f"PUT /topics/{topic}")
+        api("POST /topics/u/groups/h/commit", offset=0)
+        self.assertEqual([api(f"GET /groups/{name}")["topics"] for name in "gh"], [["t"], ["u"]])
+        self.refused(api.send("GET /groups/missing"), 404, "no group")
         self.refused(api.send(f"POST {GROUP}/seek", to=0), 409, "member")
         consumer.close()
         until(lambda: api.send(f"POST {GROUP}/seek", to=0).status == 200, "the member has left")

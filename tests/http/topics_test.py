@@ -3,7 +3,7 @@
 import urllib.parse
 
 from api_case import ApiCase, values
-from nodes import until
+from nodes import Client, until
 
 
 class Topics(ApiCase):
@@ -74,8 +74,23 @@ class Topics(ApiCase):
     def test_the_command_line_says_that_it_trims_one_partition(self):
         api = self.serve()
         api("PUT /topics/t", partitions=2)
-        self.assertIn("Only partition 0 of 2", self.try_cli(api.node, "topic", "trim", "t", "latest").stderr)
-        self.assertEqual(self.try_cli(api.node, "topic", "trim", "t#1", "latest").stderr, "")
+        self.assertIn("of one partition", self.try_cli(api.node, "topic", "trim", "t", "latest").stderr)
+        self.assertNotIn("of one partition", self.try_cli(api.node, "topic", "trim", "t#1", "latest").stderr)
+
+    def test_a_deleted_topic_is_restored(self):
+        (self.folder / "bucket").mkdir()
+        api = self.serve("--bucket", self.folder / "bucket")
+        api("PUT /topics/t")
+        Client([api.node]).ask("CHECKPOINT")  # the backup has begun
+        api.write("t", "ab")
+        api("DELETE /topics/t")
+        Client([api.node]).ask("CHECKPOINT")
+        restored = api("POST /topics/t/restore")
+        self.assertEqual((restored["partial"], restored["beyond_retention"]), (False, False))
+        api("POST /topics/t/restore", {"at": restored["checkpoint"], "as": "copy"})
+        self.assertEqual([values(api(f"GET /topics/{topic}/records")) for topic in ("t", "copy")], [["a", "b"]] * 2)
+        self.refused(api.send("POST /topics/t/restore", at="soon"), 400, "write a time")
+        self.refused(api.send("POST /topics/t/restore", {"as": "a b"}), 400, "topic name")
 
     def test_bad_input_names_its_cause(self):
         api = self.serve()
@@ -93,3 +108,4 @@ class Topics(ApiCase):
             with self.subTest(request=request, cause=cause):
                 self.refused(api.send(request, body), 400, cause)
         self.assertEqual(api("GET /topics")["total"], 1)
+        self.refused(api.send("POST /topics/t/restore"), 409, "--bucket")

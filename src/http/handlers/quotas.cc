@@ -58,8 +58,9 @@ Handled set_quota(Exchange& exchange) {
     if (parameters.has(key)) (change.*kSetters.at(kind))(rate);
     has_rate = has_rate || parameters.has(key);
   }
-  if (!has_rate)
+  if (!has_rate) {
     co_return fail(ErrorCode::kIncomplete, "give producer_byte_rate, consumer_byte_rate or connection_creation_rate");
+  }
   co_return co_await changed_by(exchange, admin::alter_quota(exchange.call(), std::move(change)));
 }
 
