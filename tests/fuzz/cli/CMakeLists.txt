@@ -1,2 +1,5 @@
 walrus_fuzz(fuzz_place SOURCES place_fuzz.cc LIBS walrus_cli CORPUS corpus/place)
 walrus_fuzz(fuzz_text_decoder SOURCES text_decoder_fuzz.cc LIBS walrus_cli CORPUS corpus/text_decoder)
+walrus_fuzz(fuzz_cluster_file SOURCES cluster_file_fuzz.cc LIBS walrus_cli CORPUS corpus/cluster_file)
+walrus_fuzz(fuzz_decoder SOURCES decoder_fuzz.cc LIBS walrus_cli nlohmann_json::nlohmann_json CORPUS corpus/decoder)
+walrus_fuzz(fuzz_json_line SOURCES json_line_fuzz.cc LIBS walrus_cli nlohmann_json::nlohmann_json CORPUS corpus/json_line)
