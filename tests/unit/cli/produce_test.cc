@@ -82,8 +82,9 @@ TEST_F(Produce, TheTopicIsRegisteredUnlessToldNotTo) {
 TEST_F(Produce, ALineLongerThanAFrameIsNamedByItsNumber) {
   const Outcome outcome = run_program(arguments(), "short\n" + std::string(65'600, 'x') + "\nafter\n");
   EXPECT_EQ(outcome.status, 2);
-  EXPECT_THAT(outcome.err, AllOf(HasSubstr("line 2"), HasSubstr("fit a frame"), HasSubstr("acknowledged 1, refused 1"),
-                                 HasSubstr("first line without an acknowledgement is line 2")));
+  EXPECT_THAT(outcome.err,
+              AllOf(HasSubstr("line 2"), HasSubstr("fit a request"), HasSubstr("acknowledged 1, refused 1"),
+                    HasSubstr("first line without an acknowledgement is line 2")));
   EXPECT_THAT(server_.records("logs"), ElementsAre("short"));
 }
 
