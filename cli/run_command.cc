@@ -72,7 +72,7 @@ ExitStatus dispatch(const CommandLine& line) {
     case Command::kClient:
       return run_client(connection, line.clients);
     case Command::kApply:
-      return run_apply(connection, line.apply);
+      return run_apply(connection, line.apply, line.connection.security);
     case Command::kDump:
       return run_dump(connection, line.apply.json);
     case Command::kLogLevel:

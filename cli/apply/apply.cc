@@ -35,8 +35,8 @@ Result<std::string> read_stdin_file() {
 }
 
 client::Result<std::vector<Step>> plan_all(client::Connection& connection, const ClusterFile& file,
-                                           const ApplyOptions& options) {
-  PlanOptions plan{.pruned = {options.prune.begin(), options.prune.end()}};
+                                           const ApplyOptions& options, const client::Security& login) {
+  PlanOptions plan{.pruned = {options.prune.begin(), options.prune.end()}, .password_user = login.user};
   for (std::size_t part = 0; part < std::size(kApplyParts); ++part) {
     if (options.only.empty() || std::ranges::count(options.only, kApplyParts[part]) > 0)
       plan.parts.insert(static_cast<Step::Part>(part));
@@ -48,7 +48,11 @@ client::Result<std::vector<Step>> plan_all(client::Connection& connection, const
     for (const Step& step : *more) by_part.emplace(step.part, step);
   }
   std::vector<Step> steps;
-  for (auto& [part, step] : by_part) steps.push_back(std::move(step));
+  for (auto& [part, step] : by_part) {
+    // The Helm chart waits for the upgrade of a node that replies so.
+    if (step.mistake.starts_with("unknown command")) step.mistake += ": this needs nodes of version 0.4 or later";
+    steps.push_back(std::move(step));
+  }
   return steps;
 }
 
@@ -102,16 +106,17 @@ ExitStatus print_outcome(const std::vector<Step>& steps, const ApplyOptions& opt
 
 }  // namespace
 
-ExitStatus run_apply(client::Connection& connection, const ApplyOptions& options) {
+ExitStatus run_apply(client::Connection& connection, const ApplyOptions& options, const client::Security& login) {
   const Result<std::string> bytes =
       options.file == "-" ? read_stdin_file() : read_text_file(options.file, kMaxClusterFileBytes);
   if (!bytes) return report(ExitStatus::kUsage, bytes.error().detail);
   const Result<ClusterFile> file = parse_cluster_file(*bytes);
-  if (!file) return report(ExitStatus::kUsage, fmt::format("{}: {}", options.file, file.error().detail));
+  const std::string source = options.file == "-" ? "stdin" : options.file;
+  if (!file) return report(ExitStatus::kUsage, fmt::format("{}: {}", source, file.error().detail));
   const bool is_empty = file->topics.empty() && file->acls.empty() && file->quotas.empty() && file->defaults.empty();
   if (is_empty && !options.prune.empty())
-    return report(ExitStatus::kUsage, options.file + " lists nothing, so --prune would delete everything");
-  auto steps = plan_all(connection, *file, options);
+    return report(ExitStatus::kUsage, source + " lists nothing, so --prune would delete everything");
+  auto steps = plan_all(connection, *file, options, login);
   if (!steps) return report(steps.error(), RequestKind::kOther, {});
   std::string diff;
   std::string losses;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -38,25 +39,42 @@ Result<DocumentNode> document_of_json(const OrderedJson& json, std::size_t depth
   return node;
 }
 
-Result<DocumentNode> parse_document(std::string_view bytes) {
-  WALRUS_ASSIGN(const std::string text, to_utf8(bytes));
-  if (!is_utf8(text)) return wrong_entry({}, "it is not text in UTF-8");
-  if (!text.substr(std::min(text.find_first_not_of(" \t\r\n"), text.size())).starts_with('{')) {
-    Result<DocumentNode> document = settings::parse_toml_document(text);
-    const auto begins_line = [&text](const char* key) { return ("\n" + text).contains(fmt::format("\n{}:", key)); };
-    if (document || !(begins_line("topics") || begins_line("acls") || begins_line("quotas"))) return document;
-    return wrong_entry({}, "it is YAML, not TOML or JSON; yq -o json converts it");
-  }
+/// The library would keep the last of two members with one name, and so drop entries without a word.
+Result<DocumentNode> parse_json_document(const std::string& text) {
+  std::vector<std::set<std::string>> names(2 * settings::kMaxDocumentDepth);
+  std::optional<std::string> repeated;
+  const auto is_kept = [&](int signed_depth, OrderedJson::parse_event_t event, const OrderedJson& parsed) {
+    const auto depth = static_cast<std::size_t>(signed_depth);
+    if (depth + 1 >= names.size()) return false;
+    if (event == OrderedJson::parse_event_t::object_start) names[depth + 1].clear();
+    if (event == OrderedJson::parse_event_t::key && !names[depth].insert(parsed.get<std::string>()).second) {
+      repeated = parsed.get<std::string>();
+    }
+    return true;
+  };
   try {
-    const auto is_kept = [](int depth, OrderedJson::parse_event_t, const OrderedJson&) {
-      return std::cmp_less(depth, 2 * settings::kMaxDocumentDepth);
-    };
-    return document_of_json(OrderedJson::parse(text, is_kept, true, /*ignore_comments=*/true), 0);
+    const OrderedJson json = OrderedJson::parse(text, is_kept, true, /*ignore_comments=*/true);
+    if (repeated) return wrong_entry({}, fmt::format("'{}' is given twice", *repeated));
+    if (!json.is_object()) return wrong_entry({}, "it is not an object with topics, acls, quotas and defaults");
+    return document_of_json(json, 0);
   } catch (const OrderedJson::exception& error) {
     std::string_view why = error.what();
     protocol::take_until(why, ' ');  // the library's number of the error
     return wrong_entry({}, why);
   }
+}
+
+Result<DocumentNode> parse_document(std::string_view bytes) {
+  WALRUS_ASSIGN(const std::string text, to_utf8(bytes));
+  if (!is_utf8(text)) return wrong_entry({}, "it is not text in UTF-8");
+  if (const std::size_t first = text.find_first_not_of(" \t\r\n");
+      first < text.size() && (text[first] == '{' || text[first] == '/')) {
+    return parse_json_document(text);
+  }
+  Result<DocumentNode> document = settings::parse_toml_document(text);
+  const auto begins_line = [&text](const char* key) { return ("\n" + text).contains(fmt::format("\n{}:", key)); };
+  if (document || !(begins_line("topics") || begins_line("acls") || begins_line("quotas"))) return document;
+  return wrong_entry({}, "it is YAML, not TOML or JSON; yq -o json converts it");
 }
 
 /// A list stands for its values with commas between them.
@@ -106,6 +124,10 @@ Status add_topic_entry(ClusterFile& file, const DocumentNode& entry) {
   }
   if (const auto valid = client::check_topic(topic.name); !valid)
     return wrong_entry(entry, topic.name.empty() ? "a topic has no name" : valid.error().text);
+  // They have no default to go back to.
+  std::erase_if(topic.settings, [](const auto& setting) {
+    return setting.second.empty() && (setting.first == "partitions" || setting.first == "replicas");
+  });
   file.topics.push_back(std::move(topic));
   return {};
 }
@@ -115,7 +137,8 @@ Status add_acl_entry(ClusterFile& file, const DocumentNode& entry) {
   Values texts;
   for (const DocumentNode& member : entry.children) {
     if (member.name == "deny" || member.name == "absent") {
-      WALRUS_ASSIGN(member.name == "deny" ? added.acl.deny : added.absent, flag_of_node(member));
+      bool& flag = member.name == "deny" ? added.acl.deny : added.absent;
+      WALRUS_ASSIGN(flag, flag_of_node(member));
     } else if (std::set<std::string>{"user", "operations", "resource", "name", "prefix", "host"}.contains(
                    member.name)) {
       WALRUS_ASSIGN(texts[member.name], value_of_node(member));
@@ -132,6 +155,11 @@ Status add_acl_entry(ClusterFile& file, const DocumentNode& entry) {
   ListedAcl& acl = added.acl;
   acl.user = typed_user(texts["user"]);
   acl.resource = lower_case(texts["resource"]);
+  if (acl.resource == "transactional_id" || acl.resource == "transactionalid") acl.resource = "transactional-id";
+  if (!std::set<std::string>{"topic", "group", "transactional-id", "cluster"}.contains(acl.resource)) {
+    return wrong_entry(entry,
+                       fmt::format("a resource is topic, group, transactional-id or cluster, not '{}'", acl.resource));
+  }
   if (texts.count("name") + texts.count("prefix") != (acl.resource == "cluster" ? 0U : 1U)) {
     return wrong_entry(entry,
                        fmt::format("an ACL of {} needs either name or prefix, and for the cluster neither", acl.user));
@@ -158,6 +186,8 @@ Status add_quota_entry(ClusterFile& file, const DocumentNode& entry) {
       return wrong_entry(member, taken.error().detail);
   }
   if (added.quota.entity.empty()) return wrong_entry(entry, "a quota has no user, client_id or ip");
+  if (added.quota.rates.empty() && !added.absent)
+    return wrong_entry(entry, "a quota has no rate; absent = true deletes it");
   file.quotas.push_back(std::move(added));
   return {};
 }

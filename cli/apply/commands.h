@@ -21,7 +21,7 @@ struct ApplyOptions {
   bool json = false;
 };
 
-ExitStatus run_apply(client::Connection& connection, const ApplyOptions& options);
+ExitStatus run_apply(client::Connection& connection, const ApplyOptions& options, const client::Security& login);
 ExitStatus run_dump(client::Connection& connection, bool as_json);
 
 }  // namespace walrus::cli

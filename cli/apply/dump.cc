@@ -3,6 +3,7 @@
 
 #include "cli/apply/cluster_file.h"
 #include "cli/apply/commands.h"
+#include "cli/apply/plan.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/topic_listing.h"
@@ -18,7 +19,9 @@ client::Result<ClusterFile> read_cluster(client::Connection& connection) {
     const std::string name = topic.at("topic");
     const auto values = read_topic_values(connection, name);
     if (!values) return std::unexpected(values.error());
-    if (*values) file.topics.push_back({.name = name, .settings = (*values)->own});
+    if (!*values || is_being_deleted(connection, name)) continue;
+    file.topics.push_back({.name = name, .settings = (*values)->own});
+    file.topics.back().settings.try_emplace(kImpliedSetting);
   }
   const auto defaults = read_default_values(connection);
   if (!defaults) return std::unexpected(defaults.error());

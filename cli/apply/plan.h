@@ -12,6 +12,9 @@
 
 namespace walrus::cli {
 
+/// A topic that walrus-cli creates gets the largest size as its own value, and one from a Kafka client does not.
+inline constexpr const char* kImpliedSetting = "max.message.bytes";
+
 struct Step {
   /// In the order in which they are applied. Access is taken away first, and given last.
   enum class Part : std::uint8_t { kRevocations, kTopics, kDefaults, kQuotas, kGrants };
@@ -28,7 +31,11 @@ struct PlanOptions {
   std::set<Step::Part> parts{};
   /// What is deleted unless the file lists it: "settings", "topics", "acls", "quotas".
   std::set<std::string> pruned{};
+  std::string password_user{};  ///< empty if the connection has no login with a password
 };
+
+/// It exists until the bucket has its records.
+bool is_being_deleted(client::Connection& connection, const std::string& topic);
 
 client::Result<std::vector<Step>> plan_topics(client::Connection& connection, const ClusterFile& file,
                                               const PlanOptions& options);

@@ -1,29 +1,54 @@
 // The steps for ACLs and quotas (plan.h).
+#include <fmt/core.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <utility>
 
+#include "base/ip_address.h"
 #include "cli/apply/plan.h"
 #include "cli/one_off.h"
 #include "cli/transformed.h"
+#include "client/answer.h"
+#include "protocol/name_word.h"
 
 namespace walrus::cli {
 namespace {
 
+/// With GRANT and REVOKE, which nodes of version 0.3 know, too: no revocation has to wait for a rolling upgrade.
 Step acl_step(const ListedAcl& acl, bool adds) {
-  OrderedJson parameters{{"user", acl.user.starts_with("User:") ? "User:" + acl.user : acl.user},
-                         {"operation", acl.operation},
-                         {"resource", acl.resource},
-                         {"prefixed", acl.prefixed},
-                         {"host", acl.host},
-                         {"deny", acl.deny}};
-  if (!acl.name.empty()) parameters["name"] = acl.name;
+  std::string request =
+      fmt::format("{} {}{}{} {} {}", adds ? "GRANT" : "REVOKE",
+                  protocol::name_word(acl.user.starts_with("User:") ? "User:" + acl.user : acl.user),
+                  acl.deny ? " deny=1" : "", acl.host == "*" ? "" : " host=" + acl.host, acl.operation, acl.resource);
+  if (!acl.name.empty()) request += (acl.prefixed ? "s=" : "=") + protocol::name_word(acl.name);
   return {.part = adds == acl.deny ? Step::Part::kRevocations : Step::Part::kGrants,
           .change = {adds ? Change::Kind::kCreated : Change::Kind::kDeleted, acl.text()},
-          .run = [parameters, adds](client::Connection& connection) -> client::Result<bool> {
-            const auto done = call_api(connection, adds ? "POST" : "DELETE", "/v1/acls", parameters);
-            if (!done && !adds && is_not_found(done.error())) return false;
-            return transformed(done, [](const OrderedJson&) { return true; });
+          .run = [request, adds](client::Connection& connection) -> client::Result<bool> {
+            const auto reply = connection.call(request);
+            if (!reply) return std::unexpected(reply.error());
+            if (reply->kind != client::Reply::Kind::kError) return reply->kind == client::Reply::Kind::kOk;
+            const client::Error error = client::server_error(*reply);
+            if (!adds && is_not_found(error)) return false;
+            return std::unexpected(error);
           }};
+}
+
+/// These are no errors of the file, so that they stop no other revocation.
+std::string mistake_in_acl(const ListedAcl& acl) {
+  if (std::ranges::count(kOperations, acl.operation) == 0)
+    return fmt::format("invalid argument: the operation '{}' is none of {}", acl.operation,
+                       fmt::join(kOperations, ", "));
+  if (acl.host != "*" && !canonical_address(acl.host))
+    return fmt::format("invalid argument: the host '{}' is no IP address", acl.host);
+  return {};
+}
+
+/// Only the node knows the user of a certificate or a token.
+client::Result<std::string> own_user(client::Connection& connection, const std::string& password_user) {
+  if (!password_user.empty()) return password_user;
+  return transformed(call_api(connection, "GET", "/v1/login"),
+                     [](const OrderedJson& login) { return login.value("user", std::string()); });
 }
 
 /// Without these ACLs, the user could neither finish nor undo what the file does.
@@ -56,10 +81,10 @@ client::Result<std::vector<Step>> plan_acls(client::Connection& connection, cons
   const bool prunes = options.pruned.contains("acls");
   const bool is_asked = options.parts.contains(Step::Part::kRevocations) || options.parts.contains(Step::Part::kGrants);
   if (!is_asked || (file.acls.empty() && !prunes)) return steps;
-  const auto login = call_api(connection, "GET", "/v1/login");
+  const auto login = own_user(connection, options.password_user);
   const auto reply = login ? ask(connection, "RIGHTS") : std::unexpected(login.error());
   if (!reply) return std::unexpected(reply.error());
-  const std::string user = login->at("user");
+  const std::string& user = *login;
   const ListedAcls listed = parse_listed_acls(*reply).value_or(ListedAcls());
   const std::set<ListedAcl> present(listed.begin(), listed.end());
   std::set<ListedAcl> wanted;
@@ -75,7 +100,9 @@ client::Result<std::vector<Step>> plan_acls(client::Connection& connection, cons
       Step step = acl_step(acl, adds);
       const bool revokes = step.part == Step::Part::kRevocations;
       const bool is_done = present.contains(acl) == adds;
-      if (!revokes && wanted.contains(acl) && unwanted.contains(acl)) {
+      if (std::string mistake = mistake_in_acl(acl); !mistake.empty()) {
+        step.mistake = std::move(mistake);
+      } else if (!revokes && wanted.contains(acl) && unwanted.contains(acl)) {
         step.mistake = "left out, since the file has it both with and without absent";
       } else if (is_done && (adds || !revokes || locks_out(acl, user))) {
         continue;

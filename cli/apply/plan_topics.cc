@@ -33,8 +33,7 @@ bool is_same_value(const std::string& typed, const std::string& stored) {
 /// Leaves the settings that have to change.
 TopicSettings changed_settings(TopicSettings wanted, const TopicValues& present, bool prunes) {
   for (const auto& [name, value] : present.own) {
-    // A topic that walrus-cli creates has this size as its own, and nobody lists it.
-    const bool is_implied = name == "max.message.bytes" && value == std::to_string(limits::kMaxDecompressedBatchBytes);
+    const bool is_implied = name == kImpliedSetting && value == std::to_string(limits::kMaxDecompressedBatchBytes);
     if (prunes && name != "partitions" && name != "replicas" && !is_implied) wanted.try_emplace(name);
   }
   std::erase_if(wanted, [&](const auto& setting) {
@@ -59,9 +58,28 @@ Step alter_step(client::Connection& connection, std::string subject, const std::
   return step;
 }
 
+Step creation_step(client::Connection& connection, const ClusterFile::Topic& topic, const TopicSettings& settings) {
+  const std::string request = "CREATE " + topic.name + request_words(settings);
+  Step step = request_step({Change::Kind::kCreated, "topic " + topic.name, differences({}, settings)}, request);
+  if (const auto checked = preview_request(connection, request); !checked) step.mistake = checked.error().text;
+  if (topic.settings.contains(kImpliedSetting) && !settings.contains(kImpliedSetting)) {
+    step.run = [create = std::move(step.run), reset = fmt::format("ALTER {} {}=", topic.name, kImpliedSetting)](
+                   client::Connection& to) -> client::Result<bool> {
+      if (auto created = create(to); !created) return created;
+      return transformed(ask(to, reset), [](const std::string&) { return true; });
+    };
+  }
+  return step;
+}
+
 Step deletion_step(client::Connection& connection, const std::string& topic) {
   Step step = request_step({Change::Kind::kDeleted, "topic " + topic}, "DELETE " + topic);
-  step.losses = preview_request(connection, "DELETE " + topic).value_or("");
+  const auto preview = preview_request(connection, "DELETE " + topic);
+  if (!preview) {
+    step.mistake = preview.error().text;
+    return step;
+  }
+  step.losses = *preview;
   if (step.losses.empty()) step.losses = printable(topic) + ": it is deleted, with the offsets of its groups.\n";
   return step;
 }
@@ -70,16 +88,20 @@ client::Result<void> plan_topic(client::Connection& connection, const ClusterFil
                                 std::vector<Step>& steps) {
   const auto present = read_topic_values(connection, topic.name);
   if (!present) return std::unexpected(present.error());
+  if (*present && is_being_deleted(connection, topic.name)) {
+    if (!topic.absent) {
+      steps.push_back({.change = {.subject = "topic " + topic.name},
+                       .mistake = "it is being deleted; walrus-cli topic restore cancels that"});
+    }
+    return {};
+  }
   if (topic.absent) {
     if (*present) steps.push_back(deletion_step(connection, topic.name));
     return {};
   }
   TopicSettings changed = changed_settings(topic.settings, present->value_or(TopicValues()), prunes);
   if (!*present) {
-    const std::string request = "CREATE " + topic.name + request_words(changed);
-    steps.push_back(request_step({Change::Kind::kCreated, "topic " + topic.name, differences({}, changed)}, request));
-    if (const auto checked = preview_request(connection, request); !checked)
-      steps.back().mistake = checked.error().text;
+    steps.push_back(creation_step(connection, topic, changed));
     return {};
   }
   const std::string& partitions = (*present)->own.at("partitions");
@@ -118,6 +140,11 @@ client::Result<void> plan_defaults(client::Connection& connection, const Cluster
 
 }  // namespace
 
+bool is_being_deleted(client::Connection& connection, const std::string& topic) {
+  const auto described = ask_json(connection, "DESCRIBE " + topic);
+  return described && described->contains("being_deleted");
+}
+
 client::Result<std::vector<Step>> plan_topics(client::Connection& connection, const ClusterFile& file,
                                               const PlanOptions& options) {
   std::vector<Step> steps;
@@ -135,7 +162,7 @@ client::Result<std::vector<Step>> plan_topics(client::Connection& connection, co
     const auto all = all_topics(connection);
     if (!all) return std::unexpected(all.error());
     for (const auto& topic : *all) {
-      if (const std::string name = topic.at("topic"); !listed.contains(name))
+      if (const std::string name = topic.at("topic"); !listed.contains(name) && !is_being_deleted(connection, name))
         steps.push_back(deletion_step(connection, name));
     }
   }
