@@ -61,8 +61,9 @@ struct AvroSchemas {
     if (type.contains("name")) named[full_name(type, space)] = {&type, space};
     const std::string inner = namespace_in(type, space);
     for (const char* part : {"type", "items", "values"}) WALRUS_TRY(define(attribute(type, part), inner, depth + 1));
-    for (const AvroType& field : attribute(type, "fields"))
+    for (const AvroType& field : attribute(type, "fields")) {
       WALRUS_TRY(define(attribute(field, "type"), inner, depth + 1));
+    }
     return {};
   }
 };
@@ -136,11 +137,13 @@ class AvroReader {
       return logical_type == "decimal" ? avro_decimal_json(bytes, number("scale")) : avro_bytes_json(bytes);
     };
     if (name == "null") return "null";
-    if (name == "boolean")
+    if (name == "boolean") {
       return transformed(take(1), [](std::string_view byte) { return std::string(byte[0] != 0 ? "true" : "false"); });
-    if (name == "int" || name == "long")
+    }
+    if (name == "int" || name == "long") {
       return transformed(take_zigzag(rest_),
                          [&](std::int64_t value) { return avro_integer_json(value, logical_type); });
+    }
     if (name == "float") return take_real<float, std::uint32_t>();
     if (name == "double") return take_real<double, std::uint64_t>();
     if (name == "bytes") return transformed(take_sized(), bytes_json);
@@ -160,8 +163,9 @@ class AvroReader {
 
   Result<const AvroType*> take_choice(const AvroType& list) {
     WALRUS_ASSIGN(const std::int64_t index, take_zigzag(rest_));
-    if (!list.is_array() || index < 0 || std::cmp_greater_equal(index, list.size()))
+    if (!list.is_array() || index < 0 || std::cmp_greater_equal(index, list.size())) {
       return misfit("a union or an enum has no such member");
+    }
     return &list.at(static_cast<std::size_t>(index));
   }
 

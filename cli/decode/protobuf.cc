@@ -17,6 +17,7 @@
 
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "cli/decode/schema.h"
 #include "cli/decode/zigzag.h"
@@ -68,8 +69,9 @@ Result<pb::FileDescriptorProto> parse_proto_file(const std::string& text) {
   pb::io::ArrayInputStream input(text.data(), static_cast<int>(text.size()));
   pb::io::Tokenizer tokens(&input, &error);
   file.Clear();
-  if (!pb::compiler::Parser().Parse(&tokens, &file))
+  if (!pb::compiler::Parser().Parse(&tokens, &file)) {
     return proto_error("the schema is no .proto file that can be read");
+  }
   return file;
 }
 
@@ -77,6 +79,7 @@ struct ProtoSchemas {
   pb::DescriptorPool pool;
   pb::DynamicMessageFactory factory{&pool};
   const pb::FileDescriptor* last = nullptr;
+  bool has_maps_as_text = false;  ///< of the last file
 
   Status add(pb::FileDescriptorProto file, const std::string& name) {
     if (pool.FindFileByName(name) != nullptr) return {};
@@ -108,30 +111,51 @@ struct ProtoSchemas {
   }
 };
 
-/// The indexes say which message of the file this is, and which one inside it. None stands for the first.
-Result<const pb::Descriptor*> take_message_type(const pb::FileDescriptor& file, std::string_view& bytes) {
-  WALRUS_ASSIGN(const std::int64_t count, take_zigzag(bytes));
+/// Null if there is none. `skips_maps`: the types that the compiler adds for the entries of maps are not counted.
+const pb::Descriptor* message_at(const pb::FileDescriptor& file, const std::vector<std::int64_t>& indexes,
+                                 bool skips_maps) {
   const pb::Descriptor* type = nullptr;
-  for (std::int64_t i = 0; i < count || type == nullptr; ++i) {
-    WALRUS_ASSIGN(const std::int64_t index, count > 0 ? take_zigzag(bytes) : 0);
-    if (index < 0 || index >= (type != nullptr ? type->nested_type_count() : file.message_type_count())) {
-      return proto_error("the schema has no such message");
+  for (std::int64_t left : indexes) {
+    const pb::Descriptor* const outer = std::exchange(type, nullptr);
+    const int count = outer != nullptr ? outer->nested_type_count() : file.message_type_count();
+    for (int i = 0; i < count && left >= 0; ++i) {
+      const pb::Descriptor* const each = outer != nullptr ? outer->nested_type(i) : file.message_type(i);
+      if (skips_maps && each->options().map_entry()) continue;
+      if (left-- == 0) type = each;
     }
-    type = type != nullptr ? type->nested_type(static_cast<int>(index)) : file.message_type(static_cast<int>(index));
+    if (type == nullptr || type->options().map_entry()) return nullptr;
   }
   return type;
 }
 
+/// The indexes say which message of the file this is, and which one inside it. None stands for the first. Java's
+/// serializer counts the messages of the schema's text, and others those of the compiled file.
+Result<const pb::Descriptor*> take_message_type(const ProtoSchemas& schemas, std::string_view& bytes) {
+  WALRUS_ASSIGN(const std::int64_t count, take_zigzag(bytes));
+  if (count < 0 || count > kMaxBraces) return proto_error("the schema has no such message");
+  std::vector<std::int64_t> indexes(static_cast<std::size_t>(count));
+  for (std::int64_t& index : indexes) {
+    WALRUS_ASSIGN(index, take_zigzag(bytes));
+  }
+  if (indexes.empty()) indexes.push_back(0);
+  for (const bool skips_maps : {schemas.has_maps_as_text, !schemas.has_maps_as_text}) {
+    if (const pb::Descriptor* const type = message_at(*schemas.last, indexes, skips_maps)) return type;
+  }
+  return proto_error("the schema has no such message");
+}
+
 Result<std::string> decode_message(ProtoSchemas& schemas, std::string_view bytes) {
   const pb::LogSilencer silence;
-  WALRUS_ASSIGN(const pb::Descriptor* const type, take_message_type(*schemas.last, bytes));
+  WALRUS_ASSIGN(const pb::Descriptor* const type, take_message_type(schemas, bytes));
   const std::unique_ptr<pb::Message> message(schemas.factory.GetPrototype(type)->New());
-  if (!message->ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+  if (!message->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
     return proto_error("the value does not fit the schema");
+  }
   const std::size_t whole = message->ByteSizeLong();
   message->DiscardUnknownFields();
-  if (message->ByteSizeLong() != whole)
+  if (message->ByteSizeLong() != whole) {
     return proto_error("the value has fields that its schema and the references lack");
+  }
   pb::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
   options.always_print_primitive_fields = true;
@@ -149,6 +173,7 @@ Result<Decode> protobuf_decoder(const Schema& schema) {
   schemas->pool.AllowUnknownDependencies();  // such as those that only define options
   for (const Schema::Text& each : schema.texts) {
     WALRUS_ASSIGN(pb::FileDescriptorProto file, parse_proto_file(each.text));
+    schemas->has_maps_as_text = each.text.contains("map<") || each.text.contains("map <");
     WALRUS_TRY(schemas->add_imports(file));
     WALRUS_TRY(schemas->add(std::move(file), &each == &schema.texts.back() ? "<the schema>" : each.name));
   }

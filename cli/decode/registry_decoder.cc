@@ -37,8 +37,9 @@ Result<Decode> RegistryDecoder::read_schema(std::uint32_t id) {
   WALRUS_ASSIGN(const std::string text, download(id));
   const OrderedJson json = OrderedJson::parse(text);
   Schema schema{.type = json.at("type"), .texts = {}};
-  for (const OrderedJson& reference : json.at("references"))
+  for (const OrderedJson& reference : json.at("references")) {
     schema.texts.push_back({reference.at("name"), reference.at("schema")});
+  }
   schema.texts.push_back({"", json.at("schema")});
   return decoder_of(schema);
 }
@@ -53,8 +54,9 @@ Result<std::optional<std::string>> RegistryDecoder::decode(std::string_view byte
   }
   if (!known_.contains(id)) {
     if (misses_ >= kMaxMissingSchemas) return fail(ErrorCode::kNotFound, "the registry lacks too many of the ids");
-    if (known_.size() >= kMaxKnownSchemas)
+    if (known_.size() >= kMaxKnownSchemas) {
       std::erase_if(known_, [](const auto& one) { return one.second.decode.has_value(); });
+    }
     Result<Decode> read = read_schema(id);
     misses_ += read ? 0 : 1;
     known_.emplace(id, Known{std::move(read), std::chrono::steady_clock::now()});

@@ -54,6 +54,12 @@ TEST(Decode, ProtobufFollowsTheIndexesOfMessages) {
   EXPECT_THAT(decoded("PROTOBUF", schema, "\x02\x04"), HasSubstr("no such message"));
 }
 
+TEST(Decode, ProtobufTakesNoEntryOfAMapForAMessage) {
+  const std::string schema = "syntax='proto3'; message A { map<string, int32> m=1; message B { string s=1; } }";
+  EXPECT_EQ(decoded("PROTOBUF", schema, "\x04\0\0\x0a\x01x"sv), R"({"s":"x"})");
+  EXPECT_EQ(decoded("PROTOBUF", schema, "\x04\0\x02\x0a\x01x"sv), R"({"s":"x"})");
+}
+
 TEST(Decode, ProtobufHidesNoField) {
   EXPECT_THAT(decoded("PROTOBUF", "syntax='proto3'; message A { int32 a=1; }", "\0\x10\x07"sv), HasSubstr("lack"));
   EXPECT_THAT(decoded("PROTOBUF", "syntax='proto3'; import 'b.proto'; message A { B b=1; }", "\0\x0a\x02\x08\x07"sv),
