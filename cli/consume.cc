@@ -199,6 +199,7 @@ void Consumer::print_summary() const {
 }  // namespace
 
 ExitStatus run_consume(client::Connection& connection, const ReadingOptions& options) {
+  if (reports_missing_partition(connection, options.topic)) return ExitStatus::kRefused;
   return Consumer(connection, options).run();
 }
 

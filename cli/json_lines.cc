@@ -29,7 +29,13 @@ const char* why_no_record(std::string_view line, const record_json::Json& json) 
 
 Result<ImportedRecord> parse_exported_line(std::string_view line) {
   using record_json::Json;
-  const auto is_kept = [](int depth, Json::parse_event_t, const Json&) { return depth < kMaxLineDepth; };
+  bool is_in_headers = false;
+  std::size_t header_names = 0;  // of an object, which keeps only the last of a repeated name
+  const auto is_kept = [&](int depth, Json::parse_event_t event, const Json& parsed) {
+    if (event == Json::parse_event_t::key && depth == 1) is_in_headers = parsed == "headers";
+    if (event == Json::parse_event_t::key && depth == 2 && is_in_headers) ++header_names;
+    return depth < kMaxLineDepth;
+  };
   Json json = Json::parse(line, is_kept, false);
   if (!json.contains("value") && !json.contains("value_base64")) {
     return wrong_line(fmt::format("the line is not a JSON object with a value: {}", why_no_record(line, json)));
@@ -37,8 +43,12 @@ Result<ImportedRecord> parse_exported_line(std::string_view line) {
   if (json.contains("truncated")) return wrong_line("the record is only a preview; read it whole");
   ImportedRecord record;
   WALRUS_ASSIGN(static_cast<record_json::Record&>(record), record_json::take_record(json));
-  if (record.partition >= limits::kMaxPartitions)
+  if (header_names > record.headers.size()) {
+    return wrong_line(R"(headers with the same name need a list: [{"name":"a","value":"1"},{"name":"a","value":"2"}])");
+  }
+  if (record.partition >= limits::kMaxPartitions) {
     return wrong_line(fmt::format("partition is not a number below {}", limits::kMaxPartitions));
+  }
   if (!json["topic"].is_null() && !json["topic"].is_string()) return wrong_line("topic is not a string");
   if (json["topic"].is_string()) record.topic = json["topic"];
   if (json["partition_count"].is_number_unsigned()) record.partition_count = json["partition_count"];

@@ -232,8 +232,9 @@ void LineProducer::print_summary(const Tally::Counts& counts, bool complete) con
     print_stderr("{} empty line{} skipped: a record needs at least one byte\n", with_commas(empty_lines_),
                  empty_lines_ == 1 ? " was" : "s were");
   }
-  if (lines_without_key_ > 0)
+  if (lines_without_key_ > 0) {
     print_stderr("lines without the key separator, and so without a key: {}\n", with_commas(lines_without_key_));
+  }
   if (!input_.text().note().empty()) print_stderr("{}\n", input_.text().note());
   if (complete) return;
   print_stderr("acknowledged {}, refused {}, outcome unknown {}, read but not sent {}\n",

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/partition_name.h"
 #include "cli/api.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
@@ -315,11 +316,23 @@ ExitStatus Reading::rewind_unprinted(ExitStatus status) {
 
 }  // namespace
 
+bool reports_missing_partition(client::Connection& connection, const std::string& name) {
+  const auto split = split_partition_name(name);
+  if (!split || ask(connection, "DESCRIBE " + name)) return false;
+  const auto described = ask(connection, fmt::format("DESCRIBE {}", split->topic));
+  const std::uint32_t count = described ? client::partitions_in(*described) : UINT32_MAX;
+  if (split->index < count) return false;
+  print_error(printable(fmt::format("{} has the partitions 0 to {}", split->topic, count - 1)));
+  return true;
+}
+
 ExitStatus run_tail(client::Connection& connection, const ReadingOptions& options) {
+  if (reports_missing_partition(connection, options.topic)) return ExitStatus::kRefused;
   return Reading(connection, options).tail();
 }
 
 ExitStatus run_group_consume(client::Connection& connection, const ReadingOptions& options) {
+  if (reports_missing_partition(connection, options.topic)) return ExitStatus::kRefused;
   return Reading(connection, options).consume();
 }
 

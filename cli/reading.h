@@ -31,6 +31,9 @@ struct ReadingOptions {
   Progress::Style summary = Progress::Style::kQuiet;  ///< for consume, on stderr
 };
 
+/// If `name` is that of a partition which its topic lacks, says so and returns true.
+bool reports_missing_partition(client::Connection& connection, const std::string& name);
+
 ExitStatus run_tail(client::Connection& connection, const ReadingOptions& options);
 ExitStatus run_group_consume(client::Connection& connection, const ReadingOptions& options);
 

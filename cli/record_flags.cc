@@ -13,6 +13,8 @@
 namespace walrus::cli {
 namespace {
 
+constexpr const char* kOnlyForText = "--key-separator and --null are for --format text";
+
 /// Reads \t, \r, \0, \xNN and \\, which a shell passes on as they are.
 std::string without_escapes(const std::string& typed) {
   constexpr std::string_view kLetters = "tr0\\";
@@ -43,7 +45,7 @@ CLI::Option* add_format(CLI::App* command, const char* description, const std::f
     if (format == "json") choose_json();
   };
   return command->add_option_function<std::string>("--format", choose, description)
-      ->check(CLI::IsMember({"text", "json"}));
+      ->transform(CLI::IsMember({"text", "json"}, CLI::ignore_case));
 }
 
 void add_summary_flags(CLI::App* command, Progress::Style& style) {
@@ -66,6 +68,11 @@ CLI::App* add_reading_command(CLI::App& app, CommandLine& line, Command command,
                         ->check(CLI::Range(0U, limits::kMaxPartitions - 1U).description(""));
   return sub->callback([&line, &name, command, partition, sub] {
     line.command = command;
+    const LineOptions& lines = line.reading.lines;
+    if ((lines.format == LineOptions::Format::kJson && lines.nulls) ||
+        (lines.format != LineOptions::Format::kText && !lines.key_separator.empty())) {
+      throw CLI::ValidationError(kOnlyForText);
+    }
     const bool is_search = !line.reading.lines.filter.accepts_all() || !line.reading.until.empty();
     if (is_search && sub->count("--last") == 0 && line.reading.from.empty()) line.reading.from = "earliest";
     name = partition->count() > 0 ? line.topic + "#" + std::to_string(partition->as<unsigned>()) : line.topic;
@@ -105,7 +112,7 @@ void add_produce(CLI::App& app, CommandLine& line) {
     line.command = Command::kProduce;
     line.produce.topic = line.topic;
     if (line.produce.json && (line.produce.nulls || !line.produce.key_separator.empty())) {
-      throw CLI::ValidationError("--key-separator and --null are for --format text");
+      throw CLI::ValidationError(kOnlyForText);
     }
   });
   add_word(produce, "topic", line.topic, "the topic; it is created unless it exists");

@@ -72,9 +72,10 @@ std::string RecordLines::json_of(const client::Record& record, const DecodedReco
   for (std::size_t i = 0; i < record.headers.size(); ++i) {
     const auto& [name, value] = record.headers[i];
     if (as_object) json["headers"][std::string(name)] = value;
-    if (!as_object)
+    if (!as_object) {
       record_json::add_header(json, name,
                               std::ranges::binary_search(record.null_headers, i) ? std::nullopt : std::optional(value));
+    }
   }
   record_json::set_bytes(json, "value", record.null_value ? std::nullopt : std::optional(record.value));
   std::string line = json_line(json);

@@ -19,6 +19,7 @@
 #include "cli/one_off.h"
 #include "cli/progress.h"
 #include "cli/question.h"
+#include "cli/reading.h"
 #include "cli/transformed.h"
 #include "client/answer.h"
 #include "protocol/words.h"
@@ -51,8 +52,9 @@ Letter letter_of(const client::Record& record) {
     const auto* const origin =
         std::ranges::find_if(kOrigins, [&](const OriginHeaders& one) { return name.starts_with(one.prefix); });
     if (origin == std::end(kOrigins)) {
-      if (std::ranges::binary_search(record.null_headers, i))
+      if (std::ranges::binary_search(record.null_headers, i)) {
         letter.record.null_headers.push_back(letter.record.headers.size());
+      }
       letter.record.headers.emplace_back(name, value);
       continue;
     }
@@ -104,8 +106,9 @@ class Redrive {
 
   OrderedJson counts(bool as_planned) const {
     OrderedJson list = OrderedJson::array();
-    for (const auto& [name, target] : targets_)
+    for (const auto& [name, target] : targets_) {
       list.push_back({{"topic", name}, {"records", as_planned ? target.planned : target.sent}});
+    }
     return list;
   }
   client::Connection& connection() { return connection_; }
@@ -142,8 +145,9 @@ class Redrive {
     const auto groups = uses_group_ ? ask_json(connection_, "CURSORS " + partition) : OrderedJson::array();
     if (!groups) return std::unexpected(groups.error());
     for (const OrderedJson& group : *groups) {
-      if (group.at("group") == kRedriveGroup)
+      if (group.at("group") == kRedriveGroup) {
         range.first = std::max(range.first, group.at("offset").get<std::uint64_t>());
+      }
     }
     // A run that may not commit would send its records again and again.
     const auto may_commit =
@@ -166,9 +170,10 @@ class Redrive {
     }
     if (Target& target = targets_[letter.topic]; target.partitions == 0) {
       auto described = ask(connection_, "DESCRIBE " + letter.topic);
-      if (!described)
+      if (!described) {
         described.error().text +=
             printable(fmt::format(" ({}, to which offset {} would go)", letter.topic, record.offset));
+      }
       if (!described) return std::unexpected(described.error());
       target.partitions = client::partitions_in(*described);
     }
@@ -205,8 +210,9 @@ class Redrive {
 
 std::string counts_text(const OrderedJson& counts, std::string_view verb) {
   std::string text = counts.empty() ? "there is no record to send back\n" : "";
-  for (const OrderedJson& one : counts)
+  for (const OrderedJson& one : counts) {
     text += fmt::format("records {} to {}: {}\n", verb, cell_of(one, "topic"), with_commas(one.at("records")));
+  }
   return printable(text);
 }
 
@@ -216,6 +222,7 @@ ExitStatus run_redrive(client::Options connection, const RedriveOptions& options
   connection.max_frame_bytes = limits::kMaxSkippedFrameBytes;
   connection.null_headers = true;
   Redrive redrive(connection, options);
+  if (reports_missing_partition(redrive.connection(), options.topic)) return ExitStatus::kRefused;
   if (const auto planned = redrive.plan(); !planned) return report(planned.error(), RequestKind::kOther, options.topic);
   const OrderedJson planned = redrive.counts(true);
   if (!options.dry_run && !planned.empty() && !options.yes && is_interactive()) {

@@ -159,7 +159,8 @@ class Copies(RecordCase):
         self.assertEqual((key, value, headers, at >= NOW), (None, b"v", [("a", b"1"), ("b", None), ("by", b"me=too")], True))
         for line, cause in [('{"vlaue":"v"}', "neither value"), ('{"kye":"k","value":"v"}', "'kye' is none of"),
                             ('{"value":{"a":1}}', "put JSON into a string"), ('{"value_base64":"!"}', "not base64"),
-                            ('{"value":"v","partition":2}', "no partition 2"), ("tea", "not valid JSON")]:
+                            ('{"value":"v","partition":2}', "no partition 2"), ("tea", "not valid JSON"),
+                            ('{"value":"v","headers":{"a":"1","a":"2"}}', "need a list")]:
             self.assertRegex(self.refusal("produce", "t", "--format", "json", stdin="\n" + line), f"line 2: .*{cause}")
         self.assertEqual([len(records) for records in self.read_all("t", 2)], [0, 1])
         self.assertIn("without a key: 1", self.try_cli(self.one, "produce", "t", "-K", ":", stdin="k:v\nv\n").stderr)
@@ -183,6 +184,11 @@ class Searches(RecordCase):
             self.assertCountEqual(self.lines("tail", "t", *flags), [f"v{partition}.{number}" for partition in (0, 1) for number in wanted], flags)
         self.assertEqual(self.lines("tail", "t", "-p", "1", "--contains", ".24", "--max", "2"), ["v1.24", "v1.240"])
         self.assertEqual(self.lines("tail", "t", "-p", "0", "--key", "k0"), ["v0.0"])
+        for command in ["tail"], ["consume"], ["consume", "--group", "g"], ["redrive"]:
+            self.assertIn("t has the partitions 0 to 1", self.refusal(*command, "t", "-p", "2"))
+        self.assertIn("are for --format text", self.refusal("tail", "t", "--format", "JSON", "-K", ":"))
+        self.cli(self.one, "produce", "t", "--key", "[a,b]", "--header", "[h]=[1,2]", stdin="-x\n")
+        self.assertEqual(self.lines("tail", "t", "--key", "[a,b]", "--header", "[h]=[1,2]", "--contains=-x", "-K", "[]"), ["[a,b][]-x"])
 
 
 class DeadLetters(RecordCase):
