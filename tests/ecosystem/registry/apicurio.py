@@ -10,12 +10,13 @@ import subprocess
 import urllib.request
 
 from checks import ask_runner, eventually, same
-from cluster import SERVER, create, read_to_end
+from cluster import ON_WALRUS, SERVER, create, read_to_end
 from confluent_kafka import Producer
 from confluent_kafka.schema_registry import SchemaRegistryClient, SchemaRegistryError
 from confluent_kafka.schema_registry.avro import AvroDeserializer, AvroSerializer
 from confluent_kafka.schema_registry.protobuf import ProtobufDeserializer, ProtobufSerializer
 from confluent_kafka.serialization import MessageField, SerializationContext
+from decoding import check_decoding
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
 AVRO, PROTOBUF = (SerializationContext(topic, MessageField.VALUE) for topic in ("orders-avro", "orders-protobuf"))
@@ -49,7 +50,7 @@ def registry():
     with open("apicurio.log", "w") as log, subprocess.Popen(command, env=settings, stdout=log, stderr=log) as process:
         try:
             eventually("the registry is ready", has_read_its_journal, True, patience=240)
-            yield SchemaRegistryClient({"url": url, "timeout": 60})
+            yield SchemaRegistryClient({"url": url, "timeout": 60}), url
         finally:
             process.kill()
 
@@ -81,7 +82,7 @@ def write(client, fields):
 
 for context in AVRO, PROTOBUF:
     create(context.topic, 1)
-with registry() as client:
+with registry() as (client, url):
     write(client, 1)
     client.set_compatibility("orders-avro-value", "BACKWARD")
     for version in 2, 3:
@@ -90,7 +91,7 @@ with registry() as client:
         ask_runner("heal")
 print("ok failover", flush=True)
 
-with registry() as client:
+with registry() as (client, url):
     same("versions", [client.get_versions(each.topic + "-value") for each in (AVRO, PROTOBUF)], [[1, 2, 3]] * 2)
     orders, newest = [order(fields) for fields in (1, 2, 3)], protobuf_class(3)
     same("Avro", [AvroDeserializer(client, conf=BY_TOPIC)(each.value(), AVRO) for each in read_to_end(AVRO.topic)], orders)
@@ -101,4 +102,7 @@ with registry() as client:
         raise AssertionError("an incompatible schema was taken")
     except SchemaRegistryError as refusal:
         same("status for an incompatible schema", refusal.http_status_code, 409)
-print("ok restart", flush=True)
+    print("ok restart", flush=True)
+    if ON_WALRUS:
+        check_decoding(client, url)
+        print("ok decoding", flush=True)
