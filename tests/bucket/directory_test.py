@@ -217,7 +217,7 @@ class DirectoryTest(DirectoryCase):
                     "headers": [{"name": "h", "value": "1"}, {"name": "h", "value_base64": "/w=="}]}]
         self.cli(node, "import", stdin="\ufeff" + "".join(json.dumps(each) + "\r\n" for each in records))
         wrong = self.try_cli(node, "import", "--topic", "u", stdin='{"value": "a"}\n\n{"value": 1}\n')
-        self.assertRegex(wrong.stderr, "(?s)1 records imported.*line 3.*not a string")
+        self.assertRegex(wrong.stderr, "(?s)1 records imported.*line 3.*value is a string, not number")
         self.assertIn("no partition 2", self.try_cli(node, "import", "--topic", "u", stdin=json.dumps(records[2])).stderr)
         node.process.terminate()
         node.process.wait()

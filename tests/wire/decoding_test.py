@@ -14,7 +14,8 @@ ORDER = {"type": "record", "name": "Order", "fields": [{"name": "id", "type": "l
 DOCUMENTS = {
     "/api/schemas/ids/1": {"schema": json.dumps(ORDER), "references": [{"name": "shop.Item", "subject": "item", "version": 2}]},
     "/api/subjects/item/versions/2": {"schema": json.dumps(ITEM)},
-    "/api/schemas/ids/2": {"schemaType": "PROTOBUF", "references": [{"name": "shop/item.proto", "subject": "shop/item.proto", "version": 1}],
+    "/api/schemas/ids/2": {"schemaType": "PROTOBUF",
+                           "references": [{"name": "shop/item.proto", "subject": "shop/item.proto", "version": 1}],
                            "schema": 'syntax = "proto3"; import "shop/item.proto"; message Order { int32 id = 1; Item item = 2; }'},
     "/api/subjects/shop%2Fitem.proto/versions/1": {"schema": 'syntax = "proto3"; message Item { string name = 1; }'},
     "/api/schemas/ids/3": {"schemaType": "JSON", "schema": "{}"},
@@ -53,7 +54,8 @@ class Decoding(record_format_test.RecordCase):
         threading.Thread(target=self.registry.serve_forever, args=[0.02], daemon=True).start()
         self.addCleanup(self.registry.shutdown)
         (self.folder / "login").write_text("ann:secret\r\n")
-        self.named = ["--schema-registry-url", f"http://127.0.0.1:{self.registry.server_port}/api/", "--schema-registry-user-file", self.folder / "login"]
+        self.named = ["--schema-registry-url", f"http://127.0.0.1:{self.registry.server_port}/api/", "--schema-registry-user-file",
+                      self.folder / "login"]
 
     def test_through_the_node(self):
         self.one = self.start(*self.named, number=2)

@@ -111,11 +111,14 @@ class Copies(RecordCase):
         self.create(1, "from")
         self.create(5, "wider", "kcat", "typed")
         self.write("from", written := random_records(4, 300))
-        self.cli(self.one, "produce", "wider", "--format", "json", stdin=self.cli(self.one, "tail", "from", "-n", "300", "--format", "json"))
+        self.cli(self.one, "produce", "wider", "--format", "json",
+                 stdin=self.cli(self.one, "tail", "from", "-n", "300", "--format", "json"))
         self.assertEqual(self.read_all("wider", 5),
-                         [[each for each in written if (0 if each[0] is None else java_partition(each[0], 5)) == partition] for partition in range(5)])
+                         [[each for each in written if (0 if each[0] is None else java_partition(each[0], 5)) == partition]
+                          for partition in range(5)])
         text = "".join(f"key{number}\tvalue\t{number}\n" for number in range(50))
-        subprocess.run(["kcat", "-b", f"127.0.0.1:{self.one.kafka_port}", "-P", "-t", "kcat", "-K", r"\t", "-X", "partitioner=murmur2_random"],
+        subprocess.run(["kcat", "-b", f"127.0.0.1:{self.one.kafka_port}", "-P", "-t", "kcat", "-K", r"\t", "-X",
+                        "partitioner=murmur2_random"],
                        input=text, text=True, check=True, timeout=60)
         self.cli(self.one, "produce", "typed", "--key-separator", r"\t", stdin=text)
         typed, control = ([[each[:3] for each in records] for records in self.read_all(topic, 5)] for topic in ("typed", "kcat"))
@@ -177,11 +180,13 @@ class Searches(RecordCase):
             return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(NOW // 1000 - 3000 + number))
         for flags, wanted in [(["--key", "k7"], [7]), (["--key", ""], []), (["--key", "k2400"], [2400]), (["--header", "n=11"], [11]),
                               (["-H", "n=x", "-H", "n=13"], [13]), (["--header", "n", "--until", "4"], [1, 3]),
-                              (["--contains", ".249", "--from", "2498"], [2498, 2499]), (["--from", at(1200), "--until", at(1202)], [1200, 1201]),
+                              (["--contains", ".249", "--from", "2498"], [2498, 2499]),
+                              (["--from", at(1200), "--until", at(1202)], [1200, 1201]),
                               (["--until", at(-5)], []), (["--from", "2499", "--until", at(2900)], [2499]),
                               (["--from", at(9), "--until", at(5)], []), (["--until", "100", "--last", "2"], [98, 99]),
                               (["--header", "n", "--last", "4"], [2497, 2499])]:
-            self.assertCountEqual(self.lines("tail", "t", *flags), [f"v{partition}.{number}" for partition in (0, 1) for number in wanted], flags)
+            self.assertCountEqual(self.lines("tail", "t", *flags), [f"v{partition}.{number}" for partition in (0, 1) for number in wanted],
+                                  flags)
         self.assertEqual(self.lines("tail", "t", "-p", "1", "--contains", ".24", "--max", "2"), ["v1.24", "v1.240"])
         self.assertEqual(self.lines("tail", "t", "-p", "0", "--key", "k0"), ["v0.0"])
         for command in ["tail"], ["consume"], ["consume", "--group", "g"], ["redrive"]:
@@ -201,13 +206,15 @@ class DeadLetters(RecordCase):
         own = [("a", None), ("a", b"\xff")]
         self.write("dead", [record(b"\0\xff", b"k", own + [("__dlq.errors.topic", b"orders"), ("__dlq.errors.partition", b"2")]),
                             record(None, b"c", [("__connect.errors.topic", b"orders"), ("__connect.errors.partition", b"0")] + own)])
-        self.write("dead", [record(b"s", None, [("kafka_dlt-original-topic", b"mail"), ("kafka_dlt-original-partition", struct.pack(">i", 1))])], 1)
+        self.write("dead",
+                   [record(b"s", None, [("kafka_dlt-original-topic", b"mail"), ("kafka_dlt-original-partition", struct.pack(">i", 1))])], 1)
         self.assertEqual(self.redrive("--dry-run"), {"mail": 1, "orders": 2})
         self.assertEqual(self.read_all("orders", 3), [[], [], []])
         self.assertEqual(self.redrive("-p", "0"), {"orders": 2})
         self.assertEqual(self.redrive(), {"mail": 1})
         self.assertEqual(self.cli(self.one, "redrive", "dead"), "there is no record to send back\n")
-        self.assertEqual([[each[:3] for each in records] for records in self.read_all("orders", 3)], [[(b"c", None, own)], [], [(b"k", b"\0\xff", own)]])
+        self.assertEqual([[each[:3] for each in records] for records in self.read_all("orders", 3)],
+                         [[(b"c", None, own)], [], [(b"k", b"\0\xff", own)]])
         self.assertEqual([each[:3] for each in self.read("mail", 1)], [(None, b"s", [])])
         self.assertEqual(self.redrive("--key", "k", "--to", "other"), {"other": 1})
         self.assertEqual(self.read("other", java_partition(b"k", 3))[0][1], b"\0\xff")

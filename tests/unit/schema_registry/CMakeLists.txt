@@ -1,0 +1,1 @@
+walrus_test(schema_registry_test SOURCES registry_test.cc LIBS walrus_schema_registry)
