@@ -118,6 +118,7 @@ void AdminLoop::stop_clients(std::move_only_function<void()> done) {
   loop_.post([this, done = std::move(done)]() mutable {
     context_.stopping = true;
     reader_.stop_waiting();
+    schemas_.interrupt();
     draining_.start(drain(std::move(done)));
   });
 }

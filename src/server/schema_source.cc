@@ -10,7 +10,7 @@ constexpr auto kMaxTurnWait = std::chrono::seconds(5);
 
 }  // namespace
 
-SchemaSource::~SchemaSource() {
+void SchemaSource::interrupt() {
   if (registry_) registry_->interrupt();
 }
 

@@ -15,8 +15,10 @@ namespace walrus::server {
 class SchemaSource {
  public:
   SchemaSource(io::Loop& loop, schema_registry::Settings settings) : loop_(loop), settings_(std::move(settings)) {}
-  ~SchemaSource();
+  ~SchemaSource() { interrupt(); }
 
+  /// Makes downloads fail within a second, so that a stop does not wait for the registry.
+  void interrupt();
   /// As schema_registry::Registry::schema().
   io::Flow<Result<std::string>> schema(std::uint32_t id);
 

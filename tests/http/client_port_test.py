@@ -67,7 +67,8 @@ class Secured(TextCase):
         acl = '/v1/acls {"user":"ann","operation":"describe","resource":"topic","name":"1"}'
         self.assertEqual(self.root(f"API POST {acl}"), "OK")
         self.assertRegex(self.ann("API GET /v1/topics/1"), "^OK {")
-        self.assertRegex(self.ann("API DELETE /v1/topics/1"), "^ERR not allowed")
+        for request in "API DELETE /v1/topics/1", "API GET /v1/topics/1/schemas/1", "PREVIEW CREATE other":
+            self.assertRegex(self.ann(request), "^ERR not allowed")
         self.assertEqual(self.root(f"API DELETE {acl}"), "OK")
         self.assertRegex(self.ann("API GET /v1/topics/1"), "^ERR not allowed")
         self.assertRegex(self.ann('API PUT /v1/users/ann {"administrator":true}'), "^ERR not allowed")
@@ -127,3 +128,17 @@ class Open(TextCase):
             kafka.sendall(struct.pack(">ihhih", 10, 18, 0, 1, 0))  # ApiVersions
             self.assertEqual(kafka.recv(100), b"")
         self.await_log(self.server, "needs the --kafka-port")
+
+
+class Stop(TextCase):
+    def test_a_node_stops_while_requests_wait_for_a_registry(self):
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        silent.settimeout(60)
+        api = self.serve("--schema-registry-url", f"http://127.0.0.1:{silent.getsockname()[1]}")
+        api("PUT /topics/t")
+        for request in b"API POST /v1/nodes/1/self-test", b"API GET /v1/topics/t/schemas/1", b"API GET /v1/topics/t/schemas/2":
+            client = self.enterContext(socket.create_connection(("127.0.0.1", api.node.port), 60))
+            client.sendall(struct.pack("<I", len(request)) + request)
+        self.enterContext(silent.accept()[0])
+        api.node.process.terminate()
+        self.await_exit(api.node, 0)
