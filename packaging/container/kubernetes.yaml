@@ -202,6 +202,7 @@ spec:
                 fieldRef: {fieldPath: status.podIP}
             - name: WALRUS_JOIN
               value: walrus-0.$(NODE_DOMAIN):6000,walrus-1.$(NODE_DOMAIN):6000,walrus-2.$(NODE_DOMAIN):6000
+            - {name: WALRUS_CLUSTER_NAME, value: "$(NAMESPACE)/walrus"}
             - {name: WALRUS_SHARDS, value: "1"}
             - name: WALRUS_MEMORY_BYTES
               valueFrom:

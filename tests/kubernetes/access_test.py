@@ -155,6 +155,7 @@ class AccessTest(ReleaseCase):
         values = {"replicas": 1, "console": {"ingress": {"host": "console.example", "allowAnonymous": True}}}
         self.helm("install", provisioning={"topics": [{"name": "logs"}]}, **values)
         self.assertIn("logs", self.curl("http://console.example/v1/topics"))
+        self.assertEqual(json.loads(self.curl("http://console.example/v1/login"))["cluster_name"], "shop/walrus")
         with self.assertRaisesRegex(AssertionError, "post-upgrade hooks failed"):
             self.helm("upgrade", provisioning={"topics": [{"name": "logs", "config": {"retention.mss": 1}}]}, **values)
         self.assertIn("retention.mss", str([pod["status"] for pod in api(f"{self.objects}/pods")["items"]]))

@@ -23,6 +23,11 @@
 - name: WALRUS_JOIN
   value: {{ include "walrus.join" . }}
 {{- end }}
+{{- $named := false }}
+{{- range .Values.extraEnv }}{{ if eq .name "WALRUS_CLUSTER_NAME" }}{{ $named = true }}{{ end }}{{ end }}
+{{- if not $named }}
+- {name: WALRUS_CLUSTER_NAME, value: "$(NAMESPACE)/{{ include "walrus.name" . }}"}
+{{- end }}
 {{- with .Values }}
 - {name: WALRUS_SHARDS, value: {{ quote .shards }}}
 {{- if or ((.resources).limits).memory ((.resources).requests).memory }}

@@ -1,29 +1,13 @@
-{{- /* What identifies an ACL, apart from its operation. */}}
-{{- define "walrus.aclKey" }}
-{{- list (trimPrefix "User:" .user) .resource .name .prefix (empty .deny) (.host | default "*") | toJson }}
-{{- end }}
-
-{{- /* The operations that "all" removes: itself, and each one that no other entry asks for. Takes the absent entry and all entries. */}}
-{{- define "walrus.allUnwanted" }}
-{{- $operations := splitList " " "read write create delete alter describe cluster_action describe_configs alter_configs idempotent_write" }}
-{{- range last . }}
-{{- if and (not .absent) (eq (include "walrus.aclKey" .) (include "walrus.aclKey" (first $))) }}
-{{- range join "," .operations | splitList "," }}{{ $operations = without $operations (snakecase (trim .)) }}{{ end }}
-{{- end }}
-{{- end }}
-{{- prepend $operations "all" | join "," }}
-{{- end }}
-
-{{- /* The arguments of scripts/provision. Each value is a word of its own, so no shell reads it. */}}
+{{- /*
+The arguments of scripts/provision. Each value is a word of its own, so no shell reads it. Each topic is a file of its own for
+walrus-cli apply, and so are the ACLs that differ only in operations and absent. So a wrong entry stops no other, and a Job that
+is outdated stops between them.
+*/}}
 {{- define "walrus.provisioningSteps" }}
 {{- $steps := list }}
 {{- range .topics }}
-{{- $step := list "topic" .name }}
-{{- range $name, $value := merge (pick . "partitions" "replicas") (.config | default dict) }}
-{{- $whole := and (kindIs "float64" $value) (eq (floor $value) $value) }}
-{{- $step = append $step (printf "%s=%v" $name (ternary (int64 $value) $value $whole)) }}
-{{- end }}
-{{- $steps = append $steps $step }}
+{{- $topic := dict "name" .name "config" (merge (pick . "partitions" "replicas") (.config | default dict)) }}
+{{- $steps = append $steps (list "topic" (dict "topics" (list $topic) | toJson)) }}
 {{- end }}
 {{- $deleted := list }}
 {{- range .users }}{{ if .absent }}{{ $deleted = concat $deleted (list .name (trimPrefix "User:" .name)) }}{{ end }}{{ end }}
@@ -33,23 +17,18 @@
 {{- else }}{{ $steps = append $steps (list "user" .name (printf "password-%d" $index) (.bytesPerSecond | default 0)) }}
 {{- end }}
 {{- end }}
-{{- $revoked := dict }}
-{{- range $acl := .acls }}
-{{- if ne (empty .absent) (empty .deny) }}
-{{- range join "," .operations | splitList "," }}{{ $_ := set $revoked (print (include "walrus.aclKey" $acl) (snakecase (trim .))) true }}{{ end }}
+{{- $files := dict }}
+{{- range .acls }}
+{{- $user := trimPrefix "User:" .user }}
+{{- $key := list (empty .deny) $user .resource .name .prefix (.host | default "*") | toJson }}{{/* DENYs sort first */}}
+{{- if and (not .absent) (not .deny) (has $user $deleted) }}{{ $steps = append $steps (list "skip" (toJson .)) }}
+{{- else }}{{ $_ := set $files $key (append (get $files $key | default list) .) }}
 {{- end }}
 {{- end }}
-{{- range $acl := .acls }}
-{{- $function := print (empty .absent | ternary "" "no_") (empty .deny | ternary "allow" "deny") }}
-{{- if and (eq $function "allow") (has (trimPrefix "User:" .user) $deleted) }}{{ $function = "skip" }}{{ end }}
-{{- $flags := compact (list (.host | default "*" | eq "*" | ternary "" (printf "--host=%s" .host))) }}
-{{- $resource := compact (list (print .resource (empty .prefix | ternary "" "s")) .name .prefix) }}
-{{- range join "," .operations | splitList "," }}
-{{- $operations := snakecase (trim .) }}
-{{- $contradicts := and (has $function (list "allow" "no_deny")) (hasKey $revoked (print (include "walrus.aclKey" $acl) $operations)) }}
-{{- if and $acl.absent (eq $operations "all") }}{{ $operations = include "walrus.allUnwanted" (list $acl $.acls) }}{{ end }}
-{{- $steps = append $steps (concat (list (ternary "contradiction" $function $contradicts)) $flags (list $acl.user $operations) $resource) }}
-{{- end }}
+{{- range $acls := $files }}
+{{- $functions := list }}
+{{- range $acls }}{{ $functions = append $functions (eq (empty .absent) (empty .deny) | ternary "grant" "revoke") }}{{ end }}
+{{- range uniq $functions }}{{ $steps = append $steps (list . (dict "acls" $acls | toJson)) }}{{ end }}
 {{- end }}
 {{- range $steps }}
 - "{{ len . }}"
