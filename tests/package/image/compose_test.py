@@ -78,6 +78,23 @@ class ComposeTest(unittest.TestCase):
                       "/opt/kafka/bin/kafka-cluster.sh cluster-id --bootstrap-server localhost:{}"):
             self.assertEqual([broker.execute("sh", "-c", check.format(port)).returncode for port in (9092, 9099)], [0, 1], check)
 
+    def test_a_container_with_a_file_to_apply_is_healthy_once_that_is_done(self):
+        prepare_network()
+        (files := SCRATCH / "to-apply").mkdir()
+        (files / "cluster.toml").write_text('[[topics]]\nname = "orders"\npartitions = 6\n')
+        (files / "admin").write_text("admin:secret\r\n")
+        run("sh", "-ec", "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=broker -keyout tls.key "
+            "-out tls.crt -addext subjectAltName=DNS:broker; chmod 644 *", cwd=files)
+        secured = {"WALRUS_TLS_CERT": "/mnt/tls.crt", "WALRUS_TLS_KEY": "/mnt/tls.key", "WALRUS_TLS_CA": "/mnt/tls.crt",
+                   "WALRUS_ADMIN_USER_FILE": "/mnt/admin"}
+        for variables, login in ({"KAFKA_PROCESS_ROLES": "broker,controller"}, []), (secured, ["--user=admin"]):
+            broker = self.start("broker", variables | {"NODE_APPLY_FILE": "/mnt/cluster.toml"}, volumes={"/mnt": "to-apply"})
+            until(lambda: not broker.running() or broker.execute("walrus-health").returncode == 0, "it is healthy")
+            self.assertIn("cluster.toml is applied", broker.log())
+            dumped = broker.execute("env", "WALRUS_PASSWORD=secret", "walrus-cli", "--addr=broker:9091", *login, "dump")
+            self.assertIn("partitions = 6", dumped.stdout, dumped.stderr)
+            broker.stop()
+
     def test_another_user_keeps_records_in_a_new_volume(self):
         for path, more in ("/bitnami", {}), ("/bitnami/kafka", {}), ("/var/lib/kafka/logs", {"KAFKA_LOG_DIRS": "/var/lib/kafka/logs"}):
             for first in True, False:
