@@ -158,7 +158,7 @@ TEST_F(Cli, ATimeIsUnderstoodInEveryForm) {
     expect_error({"topic", "trim", "t", place}, "lies in the future");
   }
   expect_output({"topic", "trim", "t", fmt::format("@{:%FT%TZ}", now)}, "0\n");  // the open segment stays
-  expect_error({"group", "seek", "t", "g", "@20/12/2026"}, "is no place in a topic");
+  expect_error({"group", "seek", "t", "g", "@20/12/2026"}, "is no position in a topic");
 }
 
 TEST_F(Cli, WhatTheReaderOfAPipeLeavesIsThereForTheNextOne) {
