@@ -28,7 +28,8 @@ class Access(ApiCase):
 
     def test_every_operation_needs_a_login_and_a_permission(self):
         self.root("PUT /topics/1")
-        filtered = {("GET", "/v1/transactions"): 200, ("GET", "/v1/topics"): 200, ("GET", "/v1/groups"): 200, ("GET", "/v1/groups/{group}"): 404}
+        filtered = {("GET", "/v1/transactions"): 200, ("GET", "/v1/topics"): 200, ("GET", "/v1/groups"): 200,
+                    ("GET", "/v1/groups/{group}"): 404}
         for method, path in OPERATIONS:
             if path in ("/v1/login", "/v1/login/oidc", "/v1/openapi.json"):
                 continue
@@ -131,8 +132,10 @@ class Access(ApiCase):
         self.assertCountEqual(self.root("GET /quotas")["quotas"], quotas)
         self.root("PATCH /quotas", user="User:ann", producer_byte_rate=0)
         self.root("PATCH /quotas", ip="192.0.2.1", connection_creation_rate=0)
-        for wrong, cause in (({"user": "ann"}, "producer_byte_rate"), ({"producer_byte_rate": 1}, ""), ({"user": "ann", "producer_byte_rate": -1}, "rate"),
-                             ({"ip": "192.0.2.0/24", "connection_creation_rate": 1}, "IP address"), ({"user": "ann", "connection_creation_rate": 1}, "")):
+        for wrong, cause in (({"user": "ann"}, "producer_byte_rate"), ({"producer_byte_rate": 1}, ""),
+                             ({"user": "ann", "producer_byte_rate": -1}, "rate"),
+                             ({"ip": "192.0.2.0/24", "connection_creation_rate": 1}, "IP address"),
+                             ({"user": "ann", "connection_creation_rate": 1}, "")):
             self.refused(self.root.send("PATCH /quotas", wrong), 400, cause)
         self.root("POST /acls", user="ann", operation="describe_configs", resource="cluster")
         self.assertCountEqual(self.ann("GET /quotas")["quotas"], [{"user": "ann", "consumer_byte_rate": 2_000}, *quotas[1:3]])

@@ -45,7 +45,8 @@ class Secured(TextCase):
         nobody = self.connect(self.server.port)
         ann_by_http = Api(self.server, basic("ann", "secret"))
         for method, path in OPERATIONS:
-            request = f"{method} " + re.sub(r"{\w+}", "1", path) + ("?partitions=2" if (method, path) == ("PATCH", "/v1/topics/{topic}") else "")
+            query = "?partitions=2" if (method, path) == ("PATCH", "/v1/topics/{topic}") else ""
+            request = f"{method} " + re.sub(r"{\w+}", "1", path) + query
             with self.subTest(request=request):
                 self.assertRegex(nobody(f"API {request}"), "^ERR not allowed")
                 if NOT_RELAYED.search(path) and request != "GET /v1/login":
@@ -96,7 +97,8 @@ class Open(TextCase):
         self.ask = self.connect(self.server.port)
 
     def test_bad_requests_are_refused_and_the_connection_stays(self):
-        for request, cause in (("", ""), (" GET", "begin with /"), (" GET /metrics", "no such"), (" GET /", "no such"), (" get /v1/topics", "no such"),
+        for request, cause in (("", ""), (" GET", "begin with /"), (" GET /metrics", "no such"), (" GET /", "no such"),
+                               (" get /v1/topics", "no such"),
                                (" GET /v1/topics/%", "percent"), (" GET /v1/topics/\xff", "UTF-8"), (" GET /v1/topics {", "JSON"),
                                (' GET /v1/topics {"limit":1}', "limit"), (' GET /v1/topics?max=1 {"max":1}', "twice"),
                                (" GET /v1/topics " + "[" * 9_000, "nested"), (" GET /v1/topics?q=" + "x" * 70_000, "too large")):

@@ -96,7 +96,8 @@ class ThreeNodes(ApiCase):
             until(lambda: other(f"GET {path}")["draining"] == (method == "PUT"), "the other node knows it")
         tested = one(f"POST {path}/self-test")
         self.assertEqual([disk["median_sync_us"] > 0 for disk in tested["disks"]], [True])
-        self.assertCountEqual([link["node"] for link in tested["links"] if link["bytes_per_second"]], [api.node.number for api in self.others])
+        self.assertCountEqual([link["node"] for link in tested["links"] if link["bytes_per_second"]],
+                              [api.node.number for api in self.others])
         self.assertEqual(list(self.folder.rglob("self_test*")), [])
         self.refused(one.send("GET /nodes/9"), 404)
         self.refused(one.send("GET /nodes/x"), 400, "node")
