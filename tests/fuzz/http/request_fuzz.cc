@@ -33,8 +33,9 @@ void check_record(std::string_view line, std::size_t preview) {
   const std::string batch = batch_of(line);
   if (batch.empty()) return;
   const storage::RecordView record = storage::BatchReader(batch).next().value().value();
-  WALRUS_ASSERT(batch_of(record_json(0, record, std::numeric_limits<std::size_t>::max()).dump()) == batch);
-  std::ignore = record_json(0, record, preview).dump();  // throws unless all text is UTF-8
+  WALRUS_ASSERT(batch_of(walrus::http::record_json(0, record, std::numeric_limits<std::size_t>::max()).dump()) ==
+                batch);
+  std::ignore = walrus::http::record_json(0, record, preview).dump();  // throws unless all text is UTF-8
 }
 
 }  // namespace
