@@ -6,6 +6,8 @@ import { SessionContext } from "./api/session";
 import type { Cluster, Login } from "./api/types";
 import { POLL_MS, Resource, useResource } from "./api/use_resource";
 import { AccessPage } from "./pages/access";
+import { DefaultsPage } from "./pages/configs";
+import { DiagnosticsPage } from "./pages/diagnostics";
 import { GroupPage } from "./pages/group";
 import { GroupsPage } from "./pages/groups";
 import { LoginPage } from "./pages/login";
@@ -20,7 +22,7 @@ import { go, href, useRoute } from "./ui/route";
 import { Failure, State, UserText } from "./ui/text";
 
 const SECTIONS = { "": "Overview", topics: "Topics", groups: "Groups", nodes: "Nodes", access: "Access" };
-/** The others need the right to describe the cluster. */
+/** The others need the ACL describe cluster. */
 const FOR_ALL = ["topics", "groups"];
 
 /** A page that fails leaves the top bar in place. */
@@ -39,7 +41,10 @@ function Page({ cluster, login }: { cluster: Resource<Cluster>; login: Login }) 
     case "": return login.may_describe_cluster ? <OverviewPage cluster={cluster} /> : <TopicsPage />;
     case "topics": return first ? <TopicPage name={first} /> : <TopicsPage />;
     case "groups": return second ? <GroupPage topic={first} name={second} kind={query.kind} /> : <GroupsPage />;
-    case "nodes": return first ? <NodePage id={first} /> : <NodesPage cluster={cluster.data} />;
+    case "nodes":
+      if (second === "diagnostics") return <DiagnosticsPage id={first} />;
+      return first ? <NodePage id={first} /> : <NodesPage cluster={cluster.data} />;
+    case "defaults": return <DefaultsPage />;
     case "transactions": return <TransactionsPage />;
     case "mirrors": return <MirrorsPage />;
     case "access": return <AccessPage />;
@@ -81,28 +86,30 @@ export function App({ signOnError }: { signOnError?: Error }) {
   const needsLogin = login?.needs_login ?? error?.status === 401;
   const cluster = useResource<Cluster>(login && !needsLogin ? api(["cluster"]) : null, login?.may_describe_cluster ? POLL_MS : 0);
   const session = useMemo(() => ({
+    clusterName: login?.cluster_name ?? "",
     user: login?.logged_in ? login.user : null,
     byOauth: login?.by_oauth ?? false,
     mayChange: login?.full_api ?? false,
     lacksAlterCluster: !login?.may_alter_cluster && "alter cluster",
   }), [login]);
-  const title = [...path].reverse().concat("Walrus").join(" · ");
+  const title = [session.clusterName, ...[...path].reverse(), "Walrus"].filter(Boolean).join(" · ");
   useEffect(() => void (document.title = title), [title]);
   useEffect(() => {
     document.addEventListener("keydown", focusSearch);
     return () => document.removeEventListener("keydown", focusSearch);
   }, []);
   if (needsLogin || path[0] === "login") {
-    return <LoginPage signOn={login?.single_sign_on} signOnError={signOnError} done={() => path[0] === "login" && go("#/")} />;
+    return <LoginPage cluster={session.clusterName} signOn={login?.single_sign_on} signOnError={signOnError} done={() => path[0] === "login" && go("#/")} />;
   }
   const silence = login && loadedMs && `Node ${login.node_id} has not answered for ${plain(seconds(Math.round((Date.now() - loadedMs) / 1000)))}.`;
   return (
     <SessionContext.Provider value={session}>
       <header className="top">
         <a className="brand" href="#/"><img src="console/icon.svg" alt="" width={22} height={22} />Walrus</a>
+        <span className="cluster" title={`The cluster ${session.clusterName}`}><UserText text={session.clusterName} /></span>
         <nav aria-label="Sections">
           {Object.entries(SECTIONS).filter(([section]) => login?.may_describe_cluster !== false || FOR_ALL.includes(section)).map(([section, label]) => (
-            <a key={section} href={href([section])} aria-current={section === (path[0] ?? "") ? "page" : undefined}>{label}</a>
+            <a key={section} href={href([section])} aria-current={section === (path[0] === "defaults" ? "topics" : path[0] ?? "") ? "page" : undefined}>{label}</a>
           ))}
         </nav>
         <span className="grow" />

@@ -8,8 +8,8 @@ const TIMEOUT_MS = 60_000;
 export interface Call {
   method: "POST" | "PUT" | "PATCH" | "DELETE";
   url: string;
-  /** Text is a line of JSON for each record. An object holds parameters. */
-  body?: string | object;
+  /** Text or a file has a line of JSON for each record. Another object holds parameters. */
+  body?: string | File | object;
 }
 
 export class ApiError extends Error {
@@ -23,7 +23,8 @@ export class ApiError extends Error {
 const segment = (name: string | number): string => encodeURIComponent(/^(\.\.?$|~)/.test(String(name)) ? `~${name}` : name);
 
 export const api = (path: (string | number)[], query: Query = {}): string => `v1/${path.map(segment).join("/")}${queryString(query)}`;
-export const contentType = (body: Call["body"]): string => (typeof body === "string" ? "application/x-ndjson" : "application/json");
+const isRecords = (body: Call["body"]): body is string | File => typeof body === "string" || body instanceof File;
+export const contentType = (body: Call["body"]): string => (isRecords(body) ? "application/x-ndjson" : "application/json");
 
 let token: string | null = null;
 try {
@@ -81,7 +82,7 @@ export async function send<T>({ method, url, body }: Call): Promise<T> {
       method,
       signal: limit.signal,
       headers: body === undefined ? {} : { "Content-Type": contentType(body) },
-      body: typeof body === "object" ? JSON.stringify(body) : body,
+      body: isRecords(body) ? body : JSON.stringify(body),
     });
     if (response.status === 207) throw new ApiError(`Only a part was done: ${await response.text()}`, 207);
     return JSON.parse((await response.text()) || "null");

@@ -2,6 +2,7 @@
 import { createContext, useContext } from "react";
 
 export interface Session {
+  clusterName: string;
   /** Null without a login. */
   user: string | null;
   byOauth: boolean;
@@ -10,5 +11,5 @@ export interface Session {
   lacksAlterCluster: string | false;
 }
 
-export const SessionContext = createContext<Session>({ user: null, byOauth: false, mayChange: false, lacksAlterCluster: false });
+export const SessionContext = createContext<Session>({ clusterName: "", user: null, byOauth: false, mayChange: false, lacksAlterCluster: false });
 export const useSession = (): Session => useContext(SessionContext);

@@ -1,6 +1,6 @@
 // Decodes Avro's binary encoding by the writer's schema. A union shows as its branch. Pure.
 import { hexOf, Reader } from "./bytes";
-import { Budget, literal, Member, string, Tree } from "./tree";
+import { Budget, float, literal, Member, string, Tree } from "./tree";
 
 /** Schemas are users' data: one of another shape makes the decoder throw. */
 type Schema = string | Schema[] | Complex;
@@ -38,15 +38,11 @@ function showBytes(bytes: Uint8Array, { logicalType, scale = 0 }: Complex): Tree
 
 function showInteger(value: bigint, { logicalType = "" }: Complex): Tree {
   const unit = PER_MILLISECOND.get(logicalType);
-  const date = new Date(unit ? Number(value / unit) : Number(value) * 86_400_000);
-  if (value < 0n || Number.isNaN(date.getTime())) return literal(value);
+  const rest = unit ? ((value % unit) + unit) % unit : 0n;
+  const date = new Date(unit ? Number((value - rest) / unit) : Number(value) * 86_400_000);
+  if (Number.isNaN(date.getTime())) return literal(value);
   if (logicalType === "date") return string(date.toISOString().split("T")[0]);
-  return unit ? string(date.toISOString().replace("Z", String(unit + (value % unit)).slice(1) + "Z")) : literal(value);
-}
-
-/** The fewest digits that give the same 32 bits. */
-function showFloat(value: number): Tree {
-  return literal([6, 7, 8, 9].map((digits) => Number(value.toPrecision(digits))).find((short) => Math.fround(short) === value) ?? value);
+  return unit ? string(date.toISOString().replace("Z", String(unit + rest).slice(1) + "Z")) : literal(value);
 }
 
 class Decoder {
@@ -74,7 +70,7 @@ class Decoder {
       case "null": return literal(null);
       case "boolean": return literal(this.reader.take(1)[0] !== 0);
       case "int": case "long": return showInteger(this.reader.zigzag(), schema);
-      case "float": return showFloat(this.reader.view(4).getFloat32(0, true));
+      case "float": return float(this.reader.view(4).getFloat32(0, true));
       case "double": return literal(this.reader.view(8).getFloat64(0, true));
       case "bytes": return showBytes(this.reader.take(this.size()), schema);
       case "fixed": return showBytes(this.reader.take(Number(schema.size) || 0), schema);

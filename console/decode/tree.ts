@@ -10,6 +10,9 @@ export type Tree = { kind: "string" | "literal"; text: string } | { kind: "objec
 
 export const literal = (value: string | number | bigint | boolean | null): Tree => ({ kind: "literal", text: String(value) });
 export const string = (value: string): Tree => ({ kind: "string", text: JSON.stringify(value) });
+/** With the fewest digits that give the same 32 bits. */
+export const float = (value: number): Tree =>
+  literal([6, 7, 8, 9].map((digits) => Number(value.toPrecision(digits))).find((short) => Math.fround(short) === value) ?? value);
 
 const MAX_DEPTH = 64;
 const MAX_NODES = 200_000;

@@ -1,4 +1,4 @@
-// Users and ACLs, and the node's own answer to "may this user do that?".
+// Users, ACLs and quotas, and the node's own answer to "may this user do that?".
 import { useState } from "react";
 import { api } from "../api/client";
 import { useSession } from "../api/session";
@@ -9,6 +9,7 @@ import { byteRate } from "../ui/format";
 import { useRoute } from "../ui/route";
 import { ListFilter, PAGE_ROWS, Pager, Table } from "../ui/table";
 import { Amount, Failure, State, UserText } from "../ui/text";
+import { Quotas } from "./quotas";
 
 const OPERATIONS = ["read", "write", "create", "delete", "alter", "describe", "describe_configs", "alter_configs", "idempotent_write", "all"];
 const RESOURCES = ["topic", "group", "transactional-id", "cluster"];
@@ -154,6 +155,7 @@ export function AccessPage() {
       <Pager total={acls?.length} />
       <h2>Check</h2>
       <Question />
+      <Quotas filter={q} />
     </>
   );
 }

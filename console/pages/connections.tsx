@@ -4,14 +4,26 @@ import { useSession } from "../api/session";
 import type { Connection, ConnectionList } from "../api/types";
 import { useResource } from "../api/use_resource";
 import { Action, Dialog } from "../ui/action";
-import { bytes, seconds, whole } from "../ui/format";
+import { byteRate, bytes, seconds, whole } from "../ui/format";
 import { useRoute } from "../ui/route";
 import { ListFilter, Table } from "../ui/table";
 import { Amount, Failure, UserText } from "../ui/text";
+import { SetQuota } from "./quotas";
 import { CoverageNote, TopicLink } from "./shared";
+
+const WIDE_PIXELS = 720;
 
 const Topics = ({ names }: { names: string[] }) =>
   <>{names.map((name, index) => <span key={name}>{index > 0 && ", "}<TopicLink name={name} /></span>)}</>;
+
+/** A narrow screen has no column for the address. */
+const Client = ({ connection: { client_id, address } }: { connection: Connection }) =>
+  (client_id ? <UserText text={client_id} /> : <span className="narrow"><UserText text={address} /></span>);
+
+function Limit({ connection: { protocol, user, client_id } }: { connection: Connection }) {
+  const quota = { ...(user && user !== "ANONYMOUS" && { user }), ...(client_id && { client_id }) };
+  return protocol === "kafka" ? <Action label="Limit" className="wide" dialog={(close) => <SetQuota quota={quota} close={close} />} /> : null;
+}
 
 function Close({ connection: { node, id, address } }: { connection: Connection }) {
   return (
@@ -26,7 +38,8 @@ function Close({ connection: { node, id, address } }: { connection: Connection }
 
 /** With `topic`, only those that have written or read it. */
 export function Connections({ topic }: { topic?: string }) {
-  const { data, error } = useResource<ConnectionList>(api(["connections"], { q: useRoute().query.q, topic }));
+  const { q, sort = "rate" } = useRoute().query;
+  const { data, error } = useResource<ConnectionList>(api(["connections"], { q, topic, sort }));
   return (
     <>
       <div className={topic === undefined ? "bar section" : "bar"}>
@@ -36,18 +49,21 @@ export function Connections({ topic }: { topic?: string }) {
         <CoverageNote coverage={data?.coverage} />
       </div>
       <Failure error={error} />
-      <Table label="Connections" rows={data?.connections} id={(row) => `${row.node} ${row.id}`} empty="No open connection matches." columns={[
-        { title: "Address", cell: (row) => <UserText text={row.address} /> },
+      {!data && !error && <div className="empty">Measuring their rates…</div>}
+      <Table label="Connections" rows={data?.connections} id={(row) => `${row.node} ${row.id}`} sort={sort} empty="No open connection matches." columns={[
+        { title: "Address", only: "wide", cell: (row) => <UserText text={row.address} /> },
         { title: "Node", width: 52, only: "wide", cell: (row) => row.node },
         { title: "Protocol", width: 88, only: "wide", cell: (row) => row.protocol + (row.encrypted ? ", TLS" : "") },
-        { title: "User", cell: (row) => <UserText text={row.user} /> },
-        { title: "Client id", cell: (row) => <UserText text={row.client_id} /> },
+        { title: "User", only: "wide", cell: (row) => <UserText text={row.user} /> },
+        { title: "Client id", cell: (row) => <Client connection={row} /> },
         { title: "Writes", only: "wide", cell: (row) => <Topics names={row.writes} /> },
         { title: "Reads", only: "wide", cell: (row) => <Topics names={row.reads} /> },
-        { title: "Received", width: 88, number: true, only: "widest", cell: (row) => <Amount value={row.received_bytes} as={bytes} /> },
-        { title: "Sent", width: 88, number: true, only: "widest", cell: (row) => <Amount value={row.sent_bytes} as={bytes} /> },
-        { title: "Age", width: 80, number: true, only: "wide", cell: (row) => <Amount value={row.age_seconds} as={seconds} /> },
-        { title: "", width: 76, cell: (row) => <Close connection={row} /> },
+        { title: "In", sort: "rate", width: 80, number: true, cell: (row) => <Amount value={row.received_bytes_per_second} as={byteRate} /> },
+        { title: "Out", sort: "rate", width: 80, number: true, cell: (row) => <Amount value={row.sent_bytes_per_second} as={byteRate} /> },
+        { title: "Total", sort: "bytes", width: 76, number: true, only: "wide",
+          cell: (row) => <Amount value={row.received_bytes + row.sent_bytes} as={bytes} /> },
+        { title: "Age", width: 76, number: true, only: "widest", cell: (row) => <Amount value={row.age_seconds} as={seconds} /> },
+        { title: "", width: innerWidth < WIDE_PIXELS ? 64 : 124, number: true, cell: (row) => <><Limit connection={row} /><Close connection={row} /></> },
       ]} />
     </>
   );

@@ -5,13 +5,14 @@ import type { Group, Seek } from "../api/types";
 import { useResource } from "../api/use_resource";
 import { Action, Dialog, Field, useFields } from "../ui/action";
 import { counted, whole } from "../ui/format";
+import { POSITIONS, usePosition } from "../ui/position";
 import { go, topicHref } from "../ui/route";
 import { Table } from "../ui/table";
 import { Absent, Facts, Failure, State, UserText } from "../ui/text";
 import { GroupState, Kind } from "./groups";
 import { HistoryCharts } from "./history";
 import { Queue } from "./queue";
-import { LagTime, POSITIONS, TopicLink } from "./shared";
+import { LagTime, TopicLink } from "./shared";
 import { HeldBackNote } from "./transactions";
 
 const TYPING_MS = 250;
@@ -21,7 +22,8 @@ const twinKind = (group?: Group) => (group?.has_twin ? group.kind : undefined);
 
 function SeekGroup({ group, close }: { group: Group; close: () => void }) {
   const { topic, name, partitions } = group;
-  const [{ to, partition }, bind] = useFields({ to: "earliest", partition: "" });
+  const [{ to: typed, partition }, bind] = useFields({ to: "earliest", partition: "" });
+  const [to, shownTime] = usePosition(typed);
   const url = api(["topics", topic, "groups", name, "seek"], { to, partition, kind: twinKind(group) });
   const [preview, setPreview] = useState<{ url: string; seek?: Seek; error?: Error }>();
   useEffect(() => {
@@ -35,10 +37,10 @@ function SeekGroup({ group, close }: { group: Group; close: () => void }) {
   }, [url]);
   const { seek, error } = preview?.url === url ? preview : { seek: undefined, error: undefined };
   return (
-    <Dialog title={<>Move <UserText text={name} /></>} verb="Move" call={{ method: "POST", url }} disabled={!seek} close={close}
-      cli={["group", "seek", partition ? `${topic}#${partition}` : topic, name, to, ...kindWords(group)]}>
+    <Dialog title={<>Reset the offsets of <UserText text={name} /></>} verb="Reset" call={{ method: "POST", url }} disabled={!seek} close={close}
+      cli={["group", "reset", name, "--topic", topic, ...(partition ? ["--partition", partition] : []), "--to", to, ...kindWords(group)]}>
       <div className="fields">
-        <Field label={`To: ${POSITIONS}`}><input {...bind("to")} className="mono" /></Field>
+        <Field label={`To: ${POSITIONS}`}><input {...bind("to")} className="mono" />{shownTime}</Field>
         <Field label="Partition">
           <select {...bind("partition")}>
             <option value="">all</option>
@@ -73,7 +75,7 @@ export function GroupPage({ topic, name, kind }: { topic: string; name: string; 
   const { data: group, error } = useResource<Group>(api(path, { kind }));
   const remove = (close: () => void) => (
     <Dialog title={<>Delete <UserText text={name} /></>} verb="Delete" confirm={name} call={{ method: "DELETE", url: api(path, { kind: twinKind(group) }) }}
-      cli={["group", "delete", topic, name, ...kindWords(group)]} done={() => go(topicHref(topic, { tab: "groups" }))} close={close}>
+      cli={["group", "delete", name, "--topic", topic, ...kindWords(group)]} done={() => go(topicHref(topic, { tab: "groups" }))} close={close}>
       <p>The group loses its position in this topic. The records stay.</p>
     </Dialog>
   );
@@ -81,7 +83,7 @@ export function GroupPage({ topic, name, kind }: { topic: string; name: string; 
     <>
       <div className="bar">
         <h1 className="grow"><UserText text={name} /></h1>
-        {group && <Action label="Seek" dialog={(close) => <SeekGroup group={group} close={close} />} />}
+        {group && <Action label="Reset offsets" dialog={(close) => <SeekGroup group={group} close={close} />} />}
         {group && <Action label="Delete group" className="danger" dialog={remove} />}
       </div>
       <Failure error={error} />

@@ -3,7 +3,7 @@ import { api, send, setToken } from "../api/client";
 import { beginSignOn, otherConsole, takeExpiry } from "../api/sign_on";
 import { Login } from "../api/types";
 import { Field, useFields } from "../ui/action";
-import { Failure } from "../ui/text";
+import { Failure, UserText } from "../ui/text";
 
 function SingleSignOn({ url, failed }: { url: string; failed: (error: Error) => void }) {
   useEffect(() => {
@@ -14,7 +14,14 @@ function SingleSignOn({ url, failed }: { url: string; failed: (error: Error) => 
   return <p><button type="button" className="primary" onClick={() => beginSignOn(url).catch(failed)}>Log in with single sign-on</button></p>;
 }
 
-export function LoginPage({ signOn, signOnError, done }: { signOn?: Login["single_sign_on"]; signOnError?: Error; done: () => void }) {
+interface Props {
+  cluster: string;
+  signOn?: Login["single_sign_on"];
+  signOnError?: Error;
+  done: () => void;
+}
+
+export function LoginPage({ cluster, signOn, signOnError, done }: Props) {
   const [body, bind] = useFields({ user: "", password: "" });
   const [error, setError] = useState(signOnError);
   const submit = async (event: FormEvent) => {
@@ -40,6 +47,7 @@ export function LoginPage({ signOn, signOnError, done }: { signOn?: Login["singl
       <form className="login" onSubmit={submit}>
         <img src="console/icon.svg" alt="" width={32} height={32} />
         <h1>Log in to Walrus</h1>
+        {cluster && <p>Cluster <b><UserText text={cluster} /></b></p>}
         {signOn?.url && <SingleSignOn url={signOn.url} failed={setError} />}
         {signOn?.error && <p>No single sign-on now: {signOn.error}.</p>}
         <Field label="User"><input {...bind("user")} autoComplete="username" autoCapitalize="none" autoFocus required /></Field>

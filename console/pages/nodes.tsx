@@ -7,8 +7,9 @@ import { Action, Check, Dialog } from "../ui/action";
 import { byteRate, bytes, counted, dateTime, milliseconds, plain, rate, seconds, whole } from "../ui/format";
 import { go, href } from "../ui/route";
 import { Table } from "../ui/table";
-import { Amount, Facts, Failure, State, UserText } from "../ui/text";
+import { Absent, Amount, Facts, Failure, State, UserText } from "../ui/text";
 import { Connections } from "./connections";
+import { OnCall } from "./diagnostics";
 import { Links } from "./links";
 
 const FULL_DISK_SHARE = 0.9;
@@ -39,7 +40,7 @@ export function NodeTable({ nodes }: { nodes?: Node[] }) {
     <Table label="Nodes" rows={nodes} id={nodeHref} open={(node) => go(nodeHref(node))} columns={[
       { title: "Node", width: 76, cell: (node) => <a href={nodeHref(node)}>Node {node.id}</a> },
       { title: "State", cell: (node) => <NodeState node={node} /> },
-      { title: "Address", only: "widest", cell: (node) => <UserText text={node.client_address} /> },
+      { title: "Kafka address", only: "widest", cell: (node) => (node.kafka_address ? <UserText text={node.kafka_address} /> : <Absent>off</Absent>) },
       { title: "Raft", width: 80, only: "wide", cell: (node) => node.raft_role },
       { title: "Version", width: 88, only: "widest", cell: (node) => node.report?.version },
       { title: "Leads", width: 72, number: true, only: "wide", cell: (node) => whole(node.partitions_led) },
@@ -212,6 +213,7 @@ export function NodePage({ id }: { id: string }) {
         "In sealed segments": <Amount value={node.sealed_bytes} as={bytes} />,
         "Disk free": <Disk report={node.report} />,
       }} />
+      {node.report && <OnCall node={node.id} />}
       {node.report && <ReportFacts report={node.report} />}
     </>
   );

@@ -7,8 +7,6 @@ import { Amount, State, UserText } from "../ui/text";
 /** As the alert rule: a lag counts from this age on. */
 const LAG_WARNING_SECONDS = 300;
 
-export const POSITIONS = "offset, earliest, latest or a time";
-
 /** As walrus-cli names a partition. */
 export const partitionName = (topic: string, partition: number) => (partition === 0 ? topic : `${topic}#${partition}`);
 

@@ -11,6 +11,7 @@ import { ListFilter, Pager, Table } from "../ui/table";
 import { Amount, Command, Failure, State } from "../ui/text";
 import { CoverageNote, LagTime, TopicLink } from "./shared";
 import { CreateTopic } from "./topic/options";
+import { RestoreAction } from "./topic/restore";
 
 export function Health({ health }: { health: TopicRow["health"] }) {
   if (health === "healthy") return <State tone="muted">healthy</State>;
@@ -57,6 +58,8 @@ export function TopicsPage() {
         <ListFilter label="Filter topics" />
         <CoverageNote coverage={data?.coverage} />
         <span className="grow" />
+        <a href="#/defaults">Defaults</a>
+        <RestoreAction />
         <Action label="Create topic" className="primary" dialog={(close) => <CreateTopic close={close} />} />
       </div>
       <Failure error={error} />

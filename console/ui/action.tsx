@@ -16,16 +16,21 @@ export function curlLogin({ user, byOauth }: Session): string[] {
 export function curlLine({ method, url, body }: Call, session: Session): string {
   const hidden = (name: string, value: unknown) => (name === "password" ? "PASSWORD" : value);
   const text = typeof body === "object" ? JSON.stringify(body, hidden) : body;
-  const data = text === undefined ? [] : ["-H", `Content-Type: ${contentType(body)}`, "--data-raw", text];
+  const content = body instanceof File ? ["--data-binary", `@${body.name}`] : ["--data-raw", text ?? ""];
+  const data = body === undefined ? [] : ["-H", `Content-Type: ${contentType(body)}`, ...content];
   return ["curl", ...curlLogin(session), "-X", method, new URL(url, location.href).href, ...data].map(quoted).join(" ");
 }
 
 const MAX_COMMAND_CHARACTERS = 4096;
 
+export const needsAcl = (acl: string): string => `Needs the ACL: ${acl}`;
+
 export interface DialogProps<Answer> {
   title: ReactNode;
   verb: string;
   call: Call;
+  /** In place of `call`, for a change that takes several requests. */
+  perform?: () => Promise<Answer>;
   /** The words after walrus-cli, if it has a command for this. */
   cli?: string[];
   /** For what cannot be undone: the name that the user must type. */
@@ -34,6 +39,8 @@ export interface DialogProps<Answer> {
   confirmLosses?: string;
   disabled?: boolean;
   done?: (answer: Answer) => void;
+  /** With this the dialog stays open, and shows what came of it. */
+  result?: (answer: Answer) => ReactNode;
   close: () => void;
   children?: ReactNode;
 }
@@ -44,6 +51,7 @@ export function Dialog<Answer>({ title, verb, call, cli, confirmLosses, disabled
   const [typed, setTyped] = useState("");
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<Error>();
+  const [outcome, setOutcome] = useState<ReactNode>();
   const [counted, setCounted] = useState<{ call: string; preview: DeletionPreview }>();
   const losses = counted?.call === JSON.stringify(call) ? counted.preview : undefined;
   const confirm = losses ? confirmLosses : rest.confirm;
@@ -63,8 +71,9 @@ export function Dialog<Answer>({ title, verb, call, cli, confirmLosses, disabled
         setError(undefined);
         setCounted({ call: JSON.stringify(call), preview });
       } else {
-        const answer = await send<Answer>(call);
-        ref.current?.close();
+        const answer = await (rest.perform?.() ?? send<Answer>(call));
+        if (rest.result) setOutcome(rest.result(answer));
+        else ref.current?.close();
         done?.(answer);
       }
     } catch (thrown) {
@@ -74,38 +83,46 @@ export function Dialog<Answer>({ title, verb, call, cli, confirmLosses, disabled
     refresh();
   };
   const curl = curlLine(call, session);
+  const form = (
+    <form onSubmit={submit} aria-busy={isBusy}>
+      {children}
+      {losses && <Losses preview={losses} />}
+      {confirm !== undefined && (
+        <label className="field">
+          <span>Type <UserText text={confirm} /> to confirm</span>
+          <input name="confirm" className="mono" autoComplete="off" value={typed} onChange={(event) => setTyped(event.target.value)} />
+        </label>
+      )}
+      {cli && <Command line={["walrus-cli", ...cli].map(quoted).join(" ")} />}
+      {!rest.perform && curl.length <= MAX_COMMAND_CHARACTERS && <Command line={curl} />}
+      <Failure error={error} />
+      <div className="bar">
+        {isBusy && <span className="muted">Working…</span>}
+        <button type="button" onClick={() => ref.current?.close()}>Cancel</button>
+        <button className={confirm === undefined ? "primary" : "primary danger"} disabled={isBusy || disabled || (confirm !== undefined && typed !== confirm)}>
+          {verb}
+        </button>
+      </div>
+    </form>
+  );
   // Outside its row: a table that sorts itself again would move the dialog, which closes it.
   return createPortal(
     <dialog ref={ref} aria-labelledby="dialog-title" onKeyDown={(event) => event.stopPropagation()} onClick={(event) => event.stopPropagation()}>
-      <form onSubmit={submit}>
-        <h2 id="dialog-title">{title}</h2>
-        {children}
-        {losses && <Losses preview={losses} />}
-        {confirm !== undefined && (
-          <label className="field">
-            <span>Type <UserText text={confirm} /> to confirm</span>
-            <input name="confirm" className="mono" autoComplete="off" value={typed} onChange={(event) => setTyped(event.target.value)} />
-          </label>
-        )}
-        {cli && <Command line={["walrus-cli", ...cli].map(quoted).join(" ")} />}
-        {curl.length <= MAX_COMMAND_CHARACTERS && <Command line={curl} />}
-        <Failure error={error} />
-        <div className="bar">
-          <button type="button" onClick={() => ref.current?.close()}>Cancel</button>
-          <button className={confirm === undefined ? "primary" : "primary danger"} disabled={isBusy || disabled || (confirm !== undefined && typed !== confirm)}>
-            {verb}
-          </button>
-        </div>
-      </form>
+      <h2 id="dialog-title">{title} <span className="in-cluster">in the cluster <b><UserText text={session.clusterName} /></b></span></h2>
+      {outcome ? <Outcome>{outcome}</Outcome> : form}
     </dialog>,
     document.body,
   );
 }
 
+const closeDialog = ({ currentTarget }: { currentTarget: Element }) => currentTarget.closest("dialog")?.close();
+const Outcome = ({ children }: { children: ReactNode }) =>
+  <><div role="status">{children}</div><div className="bar"><button className="primary" autoFocus onClick={closeDialog}>Close</button></div></>;
+
 interface ActionProps {
   label: string;
   className?: string;
-  /** The right that the user lacks for it, such as "write topic". */
+  /** The ACL that the user lacks for it, such as "write topic". */
   lacks?: string | false;
   dialog: (close: () => void) => ReactNode;
 }
@@ -114,7 +131,7 @@ export function Action({ label, className, lacks, dialog }: ActionProps) {
   const { mayChange } = useSession();
   const [isOpen, setOpen] = useState(false);
   const [close] = useState(() => () => setOpen(false));
-  const refusal = !mayChange ? "This port shows only the status: see --http-api" : lacks ? `Needs the right: ${lacks}` : undefined;
+  const refusal = !mayChange ? "This port shows only the status: see --http-api" : lacks ? needsAcl(lacks) : undefined;
   return (
     <>
       <button type="button" className={className} disabled={refusal !== undefined} title={refusal} onClick={() => setOpen(true)}>{label}</button>

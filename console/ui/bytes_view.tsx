@@ -25,7 +25,7 @@ export function BytesLine({ bytes, schemas }: { bytes: Uint8Array | null; schema
   }
   const integer = integerOf(bytes);
   if (integer !== undefined) return <span title={hexOf(bytes)}><code>{String(integer)}</code> <Absent>int{8 * bytes.length}</Absent></span>;
-  return <><Absent>{id !== undefined && schemas.has(id) ? `schema ${id}` : "binary"}</Absent> <code>{hexOf(bytes.subarray(0, 64))}</code></>;
+  return <><Absent>{id !== undefined && typeof schemas.get(id) === "object" ? `schema ${id}` : "binary"}</Absent> <code>{hexOf(bytes.subarray(0, 64))}</code></>;
 }
 
 /** `size`: of the whole value, of which `bytes` may be the beginning. */
@@ -39,7 +39,7 @@ export function BytesView({ bytes, size, schemas }: { bytes: Uint8Array | null; 
   return (
     <>
       <div className="bar below">
-        <h3 className="grow">Value{note && ` · ${note}`}</h3>
+        <h3 className="grow">Value{note && <> · <bdi>{note}</bdi></>}</h3>
         <Choice label="Form" options={options} value={form} choose={(chosen) => setWanted(chosen as typeof wanted)} />
       </div>
       {isCut && <p className="muted">This is the beginning of {plain(asBytes(size))}. Download gives all of it.</p>}

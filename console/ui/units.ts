@@ -16,20 +16,22 @@ const TIME: Units = {
 };
 const SIZE: Units = {
   factors: [["TB", 10n ** 12n], ["TiB", 2n ** 40n], ["GB", 10n ** 9n], ["GiB", 2n ** 30n], ["MB", 10n ** 6n], ["MiB", 2n ** 20n],
-    ["kB", 1000n], ["KiB", 1024n], ["B", 1n], ["byte", 1n]],
+    ["kB", 1000n], ["KiB", 1024n], ["B", 1n], ["byte", 1n], ["T", 2n ** 40n], ["G", 2n ** 30n], ["M", 2n ** 20n], ["K", 1024n]],
   example: "10 GB, 500 MB or 1 GiB",
   describe: (amount) => plain(bytes(amount)),
 };
 
 /** By the name of an option or config. */
-const unitsOf = (name: string): Units | undefined => (/[._]ms$/.test(name) ? TIME : /[._]bytes([._]per[._]second)?$/.test(name) ? SIZE : undefined);
+const unitsOf = (name: string): Units | undefined =>
+  (/[._]ms$/.test(name) ? TIME : /[._](bytes|bytes[._]per[._]second|byte_rate)$/.test(name) ? SIZE : undefined);
 
 /** The value in milliseconds or bytes, or why the text is none. Other settings are only trimmed. */
 export function parseSetting(name: string, typed: string): { value: string; error?: string } {
   const text = typed.trim();
   const units = unitsOf(name);
   if (!units || /^(-?\d+)?$/.test(text)) return { value: text };
-  const [, digits, decimals = "", word = ""] = /^(\d+)(?:\.(\d+))?\s*([a-z]+)$/i.exec(text) ?? [];
+  const [, digits, decimals = "", word = ""] = /^(\d+)(?:\.(\d+))?\s*([a-z]+)$/i.exec(units === SIZE ? text.replace(/\/s$/, "") : text) ?? [];
+  if (units === TIME && word === "M") return { value: text, error: "M may mean minutes or months. Write min, or d for days" };
   const unit = units.factors.find(([one]) => one.toLowerCase() === word.toLowerCase() || (one.length > 2 && `${one}s` === word.toLowerCase()));
   if (!unit) return { value: text, error: `Write one number without commas, and a unit, as in ${units.example}` };
   const scaled = BigInt(digits + decimals) * unit[1];

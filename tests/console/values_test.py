@@ -130,6 +130,7 @@ class Values(ConsoleCase):
             page.open(node, f"topics/orders?from=0&until=3&record=0:{offset}")
             page.see(note, ".pane")
 
+        write(node, "orders", [prefixed(6, b"\x01")])
         write(node, "_schemas", [registered(6, "late", {"type": "long", "logicalType": "timestamp-micros"})])
         page.open(node, "topics/orders?from=6")
-        page.see_column("Records", "Value", ['"1970-01-01T00:00:00.000001Z"'])
+        page.see_column("Records", "Value", ['"1970-01-01T00:00:00.000001Z"', '"1969-12-31T23:59:59.999999Z"'])

@@ -5,6 +5,7 @@ import type { Topic, TopicList } from "../../api/types";
 import { useResource } from "../../api/use_resource";
 import { Dialog, Field, useFields } from "../../ui/action";
 import { go, topicHref } from "../../ui/route";
+import { Meaning } from "../../ui/setting";
 import { UserText } from "../../ui/text";
 import { meaningOf, parseSetting, withUnit } from "../../ui/units";
 
@@ -27,12 +28,6 @@ const POLICIES = {
   "compact,delete": "compact,delete: both",
 };
 
-/** What the typed text means, or why it is refused. */
-function Meaning({ name, text }: { name: string; text: string }) {
-  const { value, error } = parseSetting(name, text);
-  return error ? <span className="problem" role="alert">{error}</span> : <span>{meaningOf(name, value)}</span>;
-}
-
 /** The fields, and the options that the user has changed in them. `unset` is what an empty field stands for. */
 function useOptions(shown: Option[], unset: (name: Option) => string, topic?: Topic) {
   const present = topic && { ...topic.options, partitions: topic.partitions };
@@ -40,7 +35,8 @@ function useOptions(shown: Option[], unset: (name: Option) => string, topic?: To
   const [initial] = useState(Object.fromEntries(OPTIONS.map((name) => [name, textOf(name)])) as Record<Option, string>);
   const [texts, bind] = useFields(initial);
   const changed = shown.filter((name) => texts[name].trim() !== "" && texts[name] !== initial[name])
-    .map((name) => ({ name, ...parseSetting(name, texts[name]) }));
+    // Kafka writes -1 where these options have 0.
+    .map((name) => ({ name, ...parseSetting(name, name.startsWith("retention_") && texts[name].trim() === "-1" ? "0" : texts[name]) }));
   return {
     query: Object.fromEntries(changed.map(({ name, value }) => [name, value])),
     words: changed.map(({ name, value }) => `${name}=${value}`),
@@ -58,15 +54,23 @@ function useOptions(shown: Option[], unset: (name: Option) => string, topic?: To
   };
 }
 
+function parseConfig(line: string): { name: string; value: string; error?: string } {
+  const [name, ...value] = line.split("=").map((part) => part.trim());
+  return name && value.join("") ? { name, ...parseSetting(name, value.join("=")) } : { name: line, value: "", error: "Write NAME=VALUE" };
+}
+
 export function CreateTopic({ close }: { close: () => void }) {
-  const [{ name, policy }, bind] = useFields({ name: "", policy: "delete" });
+  const [{ name, policy, configs: text }, bind] = useFields({ name: "", policy: "delete", configs: "" });
   const defaults: Partial<Record<Option, number>> = useResource<TopicList>(api(["topics"], { max: 1 }), 0).data?.defaults ?? {};
   const unset = (option: Option) => meaningOf(option, String(defaults[option])) || String(defaults[option] ?? "");
   const { query, isValid, fields } = useOptions(OPTIONS.slice(0, policy === "compact" ? 2 : 4), unset);
-  const body = policy === "delete" ? undefined : { configs: { "cleanup.policy": policy } };
-  const words = Object.entries({ ...query, ...body?.configs }).map((pair) => pair.join("="));
+  const typed = text.split("\n").filter((line) => line.trim()).map(parseConfig);
+  const wrong = typed.find(({ error }) => error);
+  const configs = { ...(policy !== "delete" && { "cleanup.policy": policy }), ...Object.fromEntries(typed.map((one) => [one.name, one.value])) };
+  const body = Object.keys(configs).length === 0 ? undefined : { configs };
+  const words = Object.entries({ ...query, ...configs }).map((pair) => pair.join("="));
   return (
-    <Dialog title="Create a topic" verb="Create" disabled={!name || !isValid} done={() => go(topicHref(name))} close={close}
+    <Dialog title="Create a topic" verb="Create" disabled={!name || !isValid || wrong !== undefined} done={() => go(topicHref(name))} close={close}
       call={{ method: "PUT", url: api(["topics", name || "NAME"], query), body }}
       cli={["topic", "create", name || "NAME", ...words]}>
       <Field label="Name"><input {...bind("name")} className="mono" /></Field>
@@ -74,6 +78,10 @@ export function CreateTopic({ close }: { close: () => void }) {
         <select {...bind("policy")}>{Object.entries(POLICIES).map(([value, label]) => <option key={value} value={value}>{label}</option>)}</select>
       </Field>
       {fields}
+      <Field label="More configs, a NAME=VALUE on each line">
+        <textarea {...bind("configs")} className="mono" style={{ height: 52 }} placeholder="max.message.bytes=2 MB" />
+        {wrong && <span className="problem" role="alert"><UserText text={wrong.name} />: {wrong.error}</span>}
+      </Field>
     </Dialog>
   );
 }
@@ -87,25 +95,6 @@ export function AlterTopic({ topic, close }: { topic: Topic; close: () => void }
       confirmLosses={topic.name}>
       {fields}
       {"partitions" in query && <p className="warning">Partitions cannot be taken away again, and keys move to other partitions.</p>}
-    </Dialog>
-  );
-}
-
-export function AlterConfig({ topic, config, close }: { topic: string; config: Topic["configs"][0]; close: () => void }) {
-  const { name } = config;
-  const [{ value: text }, bind] = useFields({ value: config.is_default ? "" : withUnit(name, config.value) });
-  const { value, error } = parseSetting(name, text);
-  const byDefault = config.default ?? "";
-  const meaning = meaningOf(name, byDefault);
-  return (
-    <Dialog title={<UserText text={name} />} verb="Save" disabled={error !== undefined} close={close}
-      call={{ method: "PATCH", url: api(["topics", topic]), body: { configs: { [name]: value || null } } }}
-      cli={["topic", "alter", topic, `${name}=${value}`]} confirmLosses={topic}>
-      <p>{config.description}</p>
-      <Field label={`Value. Empty is the default: ${byDefault || "none"}${meaning && ` (${meaning})`}`}>
-        <input {...bind("value")} className="mono" placeholder={withUnit(name, byDefault)} />
-        <Meaning name={name} text={text} />
-      </Field>
     </Dialog>
   );
 }

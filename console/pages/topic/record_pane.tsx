@@ -4,24 +4,20 @@ import { api, request } from "../../api/client";
 import type { LogRecord, RecordPage, Topic, Written } from "../../api/types";
 import { useResource } from "../../api/use_resource";
 import { bytesOf } from "../../decode/bytes";
-import { Action, Dialog } from "../../ui/action";
+import { DeadLetter, deadLetterOf } from "../../decode/dead_letter";
+import { Action, Dialog, needsAcl } from "../../ui/action";
 import { BytesLine, BytesView } from "../../ui/bytes_view";
+import { saveFile } from "../../ui/download";
 import { bytes, dateTime, plain } from "../../ui/format";
 import { setQuery, topicHref } from "../../ui/route";
-import { Copy, Facts, Failure } from "../../ui/text";
+import { Copy, Facts, Failure, UserText } from "../../ui/text";
 import { useSchemasOf } from "./record_table";
 
 const MAX_SHOWN_BYTES = 1024 * 1024;
-const KEEP_DOWNLOAD_MS = 60_000;
 
-/** A plain link would not send the token. */
 async function download(topic: string, { partition, offset }: LogRecord): Promise<void> {
   const response = await request(api(["topics", topic, "records", offset], { partition }));
-  const link = document.createElement("a");
-  link.href = URL.createObjectURL(await response.blob());
-  link.download = `${topic}-${partition}-${offset}.bin`;
-  link.click();
-  setTimeout(() => URL.revokeObjectURL(link.href), KEEP_DOWNLOAD_MS);
+  saveFile(await response.blob(), `${topic}-${partition}-${offset}.bin`);
 }
 
 function SendAgain({ topic, record, close }: { topic: string; record: LogRecord; close: () => void }) {
@@ -36,8 +32,36 @@ function SendAgain({ topic, record, close }: { topic: string; record: LogRecord;
   );
 }
 
+function SendBack({ from, record, letter, close }: { from: Topic; record: LogRecord; letter: DeadLetter; close: () => void }) {
+  const { data: target, error } = useResource<Topic>(api(["topics", letter.topic]), 0);
+  const { offset, key, key_base64, value, value_base64 } = record;
+  const hasKey = bytesOf(key, key_base64) !== null;
+  // Without a partition, the node chooses by the key.
+  const partition = letter.partition !== undefined && letter.partition < (target?.partitions ?? 0) ? letter.partition : hasKey ? undefined : 0;
+  const body = JSON.stringify({ key, key_base64, headers: letter.headers, value, value_base64 });
+  const sent = ({ partitions: [place] }: Written) => (
+    <p>
+      It is <a href={topicHref(letter.topic, { record: `${place.partition}:${place.offset}` })}>offset {place.offset} in partition {place.partition}</a>
+      {" "}of <UserText text={letter.topic} /> now.
+    </p>
+  );
+  return (
+    <Dialog<Written> title={<>Send record {offset} back to <UserText text={letter.topic} /></>} verb="Send back" close={close} result={sent}
+      disabled={!target?.allowed.write} call={{ method: "POST", url: api(["topics", letter.topic, "records"], { partition }), body }}
+      cli={from.partitions === 1 ? ["redrive", from.name, "--from", String(offset), "--until", String(offset + 1)] : undefined}>
+      <p>
+        It is appended to {partition === undefined ? "the partition of its key" : `partition ${partition}`} without the headers about its
+        failure, and <b>every group of that topic will read it</b>. It also stays here.
+      </p>
+      <Failure error={target?.allowed.write === false ? new Error(needsAcl("write topic")) : error} />
+    </Dialog>
+  );
+}
+
 function Contents({ topic, record }: { topic: Topic; record: LogRecord }) {
-  const schemas = useSchemasOf([record]);
+  const schemas = useSchemasOf(topic.name, [record]);
+  const letter = deadLetterOf(record);
+  const isDeadLetter = letter.topic !== "" && letter.topic !== topic.name;
   const value = useMemo(() => bytesOf(record.value, record.value_base64), [record]);
   const [error, setError] = useState<Error>();
   const { partition, offset } = record;
@@ -60,7 +84,10 @@ function Contents({ topic, record }: { topic: Topic; record: LogRecord }) {
       <div className="bar below">
         <button disabled={value === null} onClick={() => download(topic.name, record).catch(setError)}>Download</button>
         <Copy text={link} label="Copy link" />
-        {!record.truncated && (
+        {!record.truncated && isDeadLetter && (
+          <Action label="Send back" dialog={(close) => <SendBack from={topic} record={record} letter={letter} close={close} />} />
+        )}
+        {!record.truncated && !isDeadLetter && (
           <Action label="Send again" lacks={!topic.allowed.write && "write topic"}
             dialog={(close) => <SendAgain topic={topic.name} record={record} close={close} />} />
         )}

@@ -8,22 +8,23 @@ import { bytes, dateTime } from "../../ui/format";
 import { Table } from "../../ui/table";
 import { Amount } from "../../ui/text";
 
-/** Enough to decode most Avro values for their line. */
+/** Enough to decode most values with a schema for their line. */
 export const PREVIEW_BYTES = 2048;
 
 const PHONE_PIXELS = 600;
 
 export const recordId = (record: LogRecord): string => `${record.partition}:${record.offset}`;
 
-export function useSchemasOf(records: LogRecord[]): Schemas {
+export function useSchemasOf(topic: string, records: LogRecord[]): Schemas {
   const idOf = (text?: string | null, base64?: string) => schemaIdOf(bytesOf(text?.slice(0, 8), base64?.slice(0, 8)));
-  return useSchemas(records.flatMap((record) => [idOf(record.key, record.key_base64), idOf(record.value, record.value_base64)]));
+  return useSchemas(topic, records.flatMap((record) => [idOf(record.key, record.key_base64), idOf(record.value, record.value_base64)]));
 }
 
 const Line = memo(({ text, base64, schemas }: { text?: string | null; base64?: string; schemas: Schemas }) =>
   <BytesLine bytes={bytesOf(text, base64)} schemas={schemas} />);
 
 interface Props {
+  topic: string;
   records?: LogRecord[];
   open: (record: LogRecord) => void;
   chosen?: string;
@@ -33,8 +34,8 @@ interface Props {
   empty: ReactNode;
 }
 
-export function RecordTable({ records, open, chosen, hasPartitions = false, tick, empty }: Props) {
-  const schemas = useSchemasOf(records ?? []);
+export function RecordTable({ topic, records, open, chosen, hasPartitions = false, tick, empty }: Props) {
+  const schemas = useSchemasOf(topic, records ?? []);
   const digits = Math.max(5, ...(records ?? []).map(({ offset }) => String(offset).length));
   return (
     <Table label="Records" rows={records} id={recordId} open={open} chosen={chosen} isOrdered empty={empty} columns={[

@@ -4,8 +4,9 @@ import { api, refresh } from "../../api/client";
 import { useSession } from "../../api/session";
 import type { RecordPage, Topic } from "../../api/types";
 import { useResource } from "../../api/use_resource";
-import { curlLogin, useFields } from "../../ui/action";
+import { curlLogin, needsAcl, useFields } from "../../ui/action";
 import { counted, quoted } from "../../ui/format";
+import { absolutePosition } from "../../ui/position";
 import { go, Query, Route, setQuery, topicHref, useRoute } from "../../ui/route";
 import { PAGE_ROWS } from "../../ui/table";
 import { Command, Failure } from "../../ui/text";
@@ -21,7 +22,9 @@ const SCROLLED_PIXELS = 120;
 
 function Filters({ topic, query, partition }: { topic: Topic; query: Route["query"]; partition?: string }) {
   const [fields, bind] = useFields({ from: query.from ?? "", key: query.key ?? "", header: query.header ?? "", contains: query.contains ?? "" });
-  const show = (changes: Query) => go(topicHref(topic.name, { ...fields, partition, ...changes }));
+  // What the page itself put there may be a cursor, such as 10:25.
+  const from = () => (fields.from === query.from ? fields.from : absolutePosition(fields.from));
+  const show = (changes: Query) => go(topicHref(topic.name, { ...fields, from: from(), partition, ...changes }));
   const submit = (event: FormEvent) => {
     event.preventDefault();
     const before = location.hash;
@@ -32,13 +35,13 @@ function Filters({ topic, query, partition }: { topic: Topic; query: Route["quer
     <form className="bar filters" onSubmit={submit}>
       {topic.partitions > 1 && (
         <select name="partition" aria-label="Partition" value={partition ?? ""}
-          onChange={(event) => show({ partition: event.target.value, from: /^\d+:/.test(fields.from) ? null : fields.from })}>
+          onChange={(event) => show({ partition: event.target.value, from: /^\d+:/.test(from()) ? null : from() })}>
           {topic.partitions <= MAX_PARTITIONS && <option value="">All partitions</option>}
           {Array.from({ length: topic.partitions }, (_, index) => <option key={index} value={index}>Partition {index}</option>)}
         </select>
       )}
       <input {...bind("from")} className="mono" aria-label="From" placeholder="From an offset or a time"
-        title="1234, earliest, or a time such as 2026-12-20T10:00:00+01:00; without a zone it is UTC" />
+        title="1234, earliest, or a time in your zone: 21:00, -1h or 2026-12-20 21:00" />
       <input {...bind("key")} className="mono" aria-label="Key" placeholder="Key" />
       <input {...bind("header")} className="mono" aria-label="Header" placeholder="Header=value" />
       <input {...bind("contains")} className="mono" type="search" aria-label="Text" placeholder="Text" />
@@ -70,7 +73,7 @@ export function RecordsTab({ topic }: { topic: Topic }) {
   const rows = useRef<HTMLDivElement>(null);
   const isPaused = useCallback(() => scrollY > SCROLLED_PIXELS || Boolean(rows.current?.querySelector("tbody:hover")), []);
   const tail = useTail(mayRead && query.follow ? read({ from: -PAGE_ROWS }) : null, isPaused);
-  if (!mayRead) return <div className="empty">{mayChange ? "Needs the right: read topic" : "This port shows no records: see --http-api"}</div>;
+  if (!mayRead) return <div className="empty">{mayChange ? needsAcl("read topic") : "This port shows no records: see --http-api"}</div>;
 
   const records = query.follow ? tail.records : page && (isNewestFirst ? [...page.records].reverse() : page.records);
   const link = (range: Query) => topicHref(topic.name, { ...filters, ...range });
@@ -94,7 +97,7 @@ export function RecordsTab({ topic }: { topic: Topic }) {
       )}
       <div className="split">
         <div ref={rows} aria-busy={!isCurrent}>
-          <RecordTable records={records} chosen={query.record} hasPartitions={topic.partitions > 1} empty={empty}
+          <RecordTable topic={topic.name} records={records} chosen={query.record} hasPartitions={topic.partitions > 1} empty={empty}
             open={(record) => setQuery({ record: recordId(record) })} />
           {page && (isSearch || hasOlder || hasNewer) && (
             <div className="bar below">

@@ -7,10 +7,11 @@ import { useResource } from "../../api/use_resource";
 import { Action, Dialog, Field, useFields } from "../../ui/action";
 import { bytes, dateTime, whole } from "../../ui/format";
 import { CountedLosses } from "../../ui/losses";
+import { POSITIONS, usePosition } from "../../ui/position";
 import { go, groupHref, setQuery, topicHref, useRoute } from "../../ui/route";
 import { Pager, Table } from "../../ui/table";
 import { Amount, Failure, State, UserText } from "../../ui/text";
-import { partitionName, POSITIONS } from "../shared";
+import { partitionName } from "../shared";
 
 const SEGMENTS_SHOWN = 60;
 const GROUPS_SHOWN = 8;
@@ -70,14 +71,14 @@ function Lanes({ topic, list }: { topic: string; list: SegmentList }) {
 }
 
 function Trim({ topic, partition, close }: { topic: string; partition: number; close: () => void }) {
-  const [{ before }, bind] = useFields({ before: "" });
+  const [{ before: typed }, bind] = useFields({ before: "" });
+  const [before, shownTime] = usePosition(typed);
   const call = { method: "POST", url: api(["topics", topic, "trim"], { partition, before }) } as const;
   return (
     <Dialog title={`Trim partition ${partition}`} verb="Trim" confirm={topic} disabled={!before} close={close} call={call}
-      cli={["topic", "trim", partitionName(topic, partition), before || "POSITION"]}>
-      <Field label={`Before: ${POSITIONS}`}><input {...bind("before")} className="mono" /></Field>
+      cli={["topic", "trim", topic, "--partition", String(partition), "--before", before || "POSITION"]}>
+      <Field label={`Before: ${POSITIONS}`}><input {...bind("before")} className="mono" />{shownTime}</Field>
       {before && <CountedLosses call={call} />}
-      <p className="muted">walrus-cli deletes only whole segments, so it may keep more.</p>
     </Dialog>
   );
 }

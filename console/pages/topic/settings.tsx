@@ -1,17 +1,33 @@
-import { api } from "../../api/client";
+import { api, send } from "../../api/client";
 import type { Topic } from "../../api/types";
 import { Action, Dialog } from "../../ui/action";
-import { byteRate, bytes, Measure, plain, seconds, whole } from "../../ui/format";
+import { byteRate, bytes, counted, Measure, plain, seconds, whole } from "../../ui/format";
 import { CountedLosses } from "../../ui/losses";
 import { go } from "../../ui/route";
-import { Table } from "../../ui/table";
 import { Facts, UserText } from "../../ui/text";
-import { meaningOf } from "../../ui/units";
-import { AlterConfig, AlterTopic } from "./options";
+import { ConfigTable } from "../configs";
+import { AlterTopic } from "./options";
+import { RestoreAction } from "./restore";
 
 const limit = (value: number | null, as: (value: number) => Measure) => (value === null ? "no limit" : plain(as(value)));
 
-const SOURCES = { topic: "set", cluster: "default of the cluster", creation: "default at creation", default: "default" };
+function EmptyTopic({ topic: { name, partitions, records }, close }: { topic: Topic; close: () => void }) {
+  const trim = (partition: number) => ({ method: "POST", url: api(["topics", name, "trim"], { partition, before: "latest" }) }) as const;
+  const trimAll = async () => {
+    for (let partition = 0; partition < partitions; partition++) {
+      await send(trim(partition)).catch((error: Error) => {
+        throw partition === 0 ? error : new Error(`Only the partitions before ${partition} were emptied: ${error.message}`);
+      });
+    }
+  };
+  return (
+    <Dialog title={<>Empty <UserText text={name} /></>} verb="Empty" confirm={name} close={close} call={trim(0)} perform={trimAll}
+      cli={["topic", "trim", name, "--before", "latest"]}>
+      <p className="warning">This deletes all records of {counted(partitions, "partition")}, about {whole(records)}, also those that no group has read.</p>
+      <p>The topic, its settings and its groups stay, and offsets go on counting.</p>
+    </Dialog>
+  );
+}
 
 function DeleteTopic({ topic, close }: { topic: Topic; close: () => void }) {
   const call = { method: "DELETE", url: api(["topics", topic.name]) } as const;
@@ -32,6 +48,9 @@ export function SettingsTab({ topic }: { topic: Topic }) {
         <h2 className="grow">Options</h2>
         <Action label="Change" lacks={!allowed.alter && !allowed.alter_configs && "alter_configs topic"}
           dialog={(close) => <AlterTopic topic={topic} close={close} />} />
+        <RestoreAction topic={topic.name} />
+        <Action label="Empty topic" className="danger" lacks={!allowed.delete && "delete topic"}
+          dialog={(close) => <EmptyTopic topic={topic} close={close} />} />
         <Action label="Delete topic" className="danger" lacks={!allowed.delete && "delete topic"}
           dialog={(close) => <DeleteTopic topic={topic} close={close} />} />
       </div>
@@ -46,17 +65,7 @@ export function SettingsTab({ topic }: { topic: Topic }) {
         "Write rate": limit(options.max_bytes_per_second, byteRate),
       }} />
       <h2>All settings</h2>
-      <Table label="All settings" rows={topic.configs} id={(config) => config.name} empty="Needs the right: describe_configs topic" columns={[
-        { title: "Name", width: 256, cell: (config) => <UserText text={config.name} /> },
-        { title: "Value", cell: (config) => <UserText text={config.value} /> },
-        { title: "Meaning", only: "wide", cell: (config) => meaningOf(config.name, config.value) },
-        { title: "Source", only: "wide",
-          cell: (config) => <span className="muted">{config.has_effect ? SOURCES[config.source] : "stored, without effect"}</span> },
-        { title: "", width: 64, cell: (config) => (
-          <Action label="Edit" className="plain" lacks={!allowed.alter_configs && "alter_configs topic"}
-            dialog={(close) => <AlterConfig topic={topic.name} config={config} close={close} />} />
-        ) },
-      ]} />
+      <ConfigTable topic={topic.name} configs={topic.configs} lacks={!allowed.alter_configs && "alter_configs topic"} />
     </>
   );
 }

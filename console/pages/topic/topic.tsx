@@ -14,7 +14,7 @@ import { HeldBackNote } from "../transactions";
 import { RecordsTab } from "./records";
 import { SegmentsTab } from "./segments";
 import { SettingsTab } from "./settings";
-import { WriteRecord } from "./write";
+import { WriteFile, WriteRecord } from "./write";
 
 const TABS = { records: "Records", segments: "Segments", groups: "Groups", clients: "Clients", settings: "Settings" };
 
@@ -45,6 +45,7 @@ export function TopicPage({ name }: { name: string }) {
             </span>
             <span className="grow" />
             <Action label="Write a record" lacks={!topic.allowed.write && "write topic"} dialog={write} />
+            <Action label="Write a file" lacks={!topic.allowed.write && "write topic"} dialog={(close) => <WriteFile topic={name} close={close} />} />
           </>
         )}
       </div>

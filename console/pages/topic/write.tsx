@@ -2,8 +2,33 @@ import { useState } from "react";
 import { api } from "../../api/client";
 import type { Written } from "../../api/types";
 import { Check, Dialog, Field, useFields } from "../../ui/action";
+import { bytes, counted, plain } from "../../ui/format";
 import { UserText } from "../../ui/text";
 import { partitionName } from "../shared";
+
+/** What the API takes in one request. */
+const MAX_FILE_BYTES = 24 * 2 ** 20;
+
+export function WriteFile({ topic, close }: { topic: string; close: () => void }) {
+  const [file, setFile] = useState<File>();
+  const [keepsTimes, setKeepsTimes] = useState(true);
+  const isTooLarge = file !== undefined && file.size > MAX_FILE_BYTES;
+  return (
+    <Dialog<Written> title={<>Write a file to <UserText text={topic} /></>} verb="Write" disabled={!file || isTooLarge} close={close}
+      call={{ method: "POST", url: api(["topics", topic, "records"], { keep_times: keepsTimes }), body: file ?? new File([], "FILE") }}
+      result={({ written, partitions }) => <p>{counted(written, "record")} written to {counted(partitions.length, "partition")}.</p>}>
+      <p>
+        Each line is a record, such as <code>{'{"key": "a", "value": "b"}'}</code>, as <code>walrus-cli tail --format json</code> writes them.
+        If a line is wrong, nothing is written.
+      </p>
+      <Field label="File"><input type="file" name="file" onChange={(event) => setFile(event.target.files?.[0])} /></Field>
+      <Check label="Keep the timestamps that the lines have" checked={keepsTimes} set={setKeepsTimes} />
+      {isTooLarge && (
+        <p className="problem" role="alert">The limit is {plain(bytes(MAX_FILE_BYTES))}. Use <code>walrus-cli produce --format json</code>.</p>
+      )}
+    </Dialog>
+  );
+}
 
 /** `done` gets the id of the new record. */
 export function WriteRecord({ topic, done, close }: { topic: string; done: (record: string) => void; close: () => void }) {

@@ -1,0 +1,44 @@
+// Undoes a deletion, a trim or a lower retention, from the bucket.
+import { api } from "../../api/client";
+import { useSession } from "../../api/session";
+import type { Restored } from "../../api/types";
+import { Action, Dialog, Field, useFields } from "../../ui/action";
+import { usePosition } from "../../ui/position";
+import { TopicLink } from "../shared";
+
+function Outcome({ topic, restored: { checkpoint, partial, beyond_retention } }: { topic: string; restored: Restored }) {
+  if (checkpoint === null) return <p>The deletion of <TopicLink name={topic} /> had not finished, and is cancelled. No record was deleted.</p>;
+  return (
+    <>
+      <p><TopicLink name={topic} /> is restored as of {checkpoint}.</p>
+      {partial && <p className="warning">That checkpoint is partial, so records may be missing.</p>}
+      {beyond_retention && (
+        <p className="warning">Its retention is likely to delete the oldest restored records again. To keep them, raise it and restore once more.</p>
+      )}
+    </>
+  );
+}
+
+function Restore({ topic, close }: { topic: string; close: () => void }) {
+  const [{ name, at: typed, copy }, bind] = useFields({ name: topic, at: "", copy: "" });
+  const [at, shownTime] = usePosition(typed);
+  return (
+    <Dialog<Restored> title="Restore a topic" verb="Restore" disabled={!name} close={close}
+      call={{ method: "POST", url: api(["topics", name || "NAME", "restore"], { at, as: copy }) }}
+      cli={["topic", "restore", name || "NAME", ...(at ? ["--at", at] : []), ...(copy ? ["--as", copy] : [])]}
+      result={(restored) => <Outcome topic={copy || name} restored={restored} />}>
+      <p>This undoes a deletion, a trim or a lower retention, from the backup in the bucket.</p>
+      <Field label="Topic"><input {...bind("name")} className="mono" /></Field>
+      <div className="fields">
+        <Field label="A time before the mistake, as 21:00 or -1h">
+          <input {...bind("at")} className="mono" placeholder="not needed for a deleted topic" />{shownTime}
+        </Field>
+        <Field label="As a copy with this name"><input {...bind("copy")} className="mono" placeholder="no copy" /></Field>
+      </div>
+    </Dialog>
+  );
+}
+
+export function RestoreAction({ topic = "" }: { topic?: string }) {
+  return <Action label="Restore topic" lacks={useSession().lacksAlterCluster} dialog={(close) => <Restore topic={topic} close={close} />} />;
+}
