@@ -59,6 +59,9 @@ std::string preview_text(const std::string& json) {
   if (!text.empty() && !preview.value("has_bucket", false)) {
     text += "The cluster has no backup, so this cannot be undone.\n";
   }
+  if (const std::string warning = preview.value("backup_warning", ""); !text.empty() && !warning.empty()) {
+    text += warning + "\n";
+  }
   return printable(text);
 }
 

@@ -24,10 +24,10 @@ namespace walrus::cli {
 namespace {
 
 /// On a terminal the name has to be typed again; otherwise --yes is required.
-bool is_confirmed(client::Connection& connection, const TopicCommandOptions& options) {
+bool is_confirmed(client::Connection& connection, const TopicCommandOptions& options, const std::string& request) {
   if (options.preview.yes) return true;
   if (::isatty(STDIN_FILENO) == 0) return false;
-  announce_deletions(connection, "DELETE " + options.topic);
+  announce_deletions(connection, request);
   std::cerr << fmt::format("This deletes every record of '{}' in {}. Type its name to go on: ", options.topic,
                            cluster_title(connection));
   std::string typed;
@@ -90,10 +90,12 @@ ExitStatus alter(client::Connection& connection, const TopicCommandOptions& opti
 
 ExitStatus remove(client::Connection& connection, const TopicCommandOptions& options) {
   const std::string request = "DELETE " + options.topic + (options.skips_backup ? " no-backup" : "");
-  if (options.skips_backup) std::cerr << "Records that no checkpoint has yet cannot be restored afterwards.\n";
+  if (options.skips_backup && options.preview.yes) {
+    std::cerr << "Records that no checkpoint has yet cannot be restored afterwards.\n";
+  }
   if (options.preview.dry_run)
     return confirm_deletions(connection, request, options.preview, options.topic).value_or(ExitStatus::kOk);
-  if (!is_confirmed(connection, options))
+  if (!is_confirmed(connection, options, request))
     return report(ExitStatus::kUsage, "nothing was deleted: say --yes when it is meant");
   if (const auto reply = ask(connection, request); !reply)
     return report(reply.error(), RequestKind::kOther, options.topic);

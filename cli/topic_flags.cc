@@ -61,6 +61,7 @@ void add_trim(CLI::App* trim, TopicCommandOptions& options) {
   auto* before = add_position(trim, "--before", options.before, "the first record to keep; latest empties the topic")
                      ->excludes(former);
   trim->add_option("--partition,-p", options.partition, "only in this partition")->needs(before);
+  trim->add_flag("--no-backup", options.skips_backup, "do not wait until the bucket has the records")->needs(before);
   trim->callback([&options, before] {
     options.action = TopicAction::kTrim;
     options.is_exact = before->count() > 0;

@@ -19,6 +19,8 @@
 namespace walrus::cli {
 namespace {
 
+constexpr auto kCheckpointTime = std::chrono::seconds(12);
+
 /// A time in the future is a mistake: it would delete all records.
 bool is_in_the_future(std::string_view position) {
   constexpr auto kMaxClockSkew = std::chrono::minutes(1);
@@ -59,6 +61,7 @@ void add_preview(OrderedJson& sum, const OrderedJson& one) {
     sum = one;
     return;
   }
+  if (one.contains("backup_warning")) sum["backup_warning"] = one.at("backup_warning");
   for (const OrderedJson& loss : one.at("topics")) {
     OrderedJson& total = sum.at("topics").at(0);
     for (const char* name : {"records", "of_records", "uncounted_partitions"}) {
@@ -88,10 +91,11 @@ ExitStatus trim_exactly(client::Connection& connection, const TopicCommandOption
   const auto trim = [&](const OrderedJson& partition, bool dry_run) {
     // Records that come while the user is asked are not among those that were counted.
     const bool has_end = options.before == "latest" && !partition.at("end").is_null();
-    return call_api(connection, "POST", api_path({"topics", options.topic, "trim"}),
-                    {{"partition", partition.at("partition")},
-                     {"before", has_end ? cell_of(partition, "end") : options.before},
-                     {"dry_run", dry_run}});
+    OrderedJson parameters = {{"partition", partition.at("partition")},
+                              {"before", has_end ? cell_of(partition, "end") : options.before},
+                              {"dry_run", dry_run}};
+    if (options.skips_backup) parameters["no_backup"] = true;
+    return call_api(connection, "POST", api_path({"topics", options.topic, "trim"}), parameters, kCheckpointTime);
   };
   OrderedJson preview;
   std::uint64_t records = 0;

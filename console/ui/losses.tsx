@@ -26,6 +26,7 @@ export function Losses({ preview }: { preview: DeletionPreview }) {
       ))}
       {preview.unlisted_topics > 0 && <p className="warning">Records are deleted in {counted(preview.unlisted_topics, "topic")} that you may not describe.</p>}
       {!preview.has_bucket && <p>The cluster has no backup, so this cannot be undone.</p>}
+      {preview.backup_warning && <p className="warning">{preview.backup_warning}</p>}
     </div>
   );
 }

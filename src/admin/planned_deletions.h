@@ -18,11 +18,12 @@ namespace walrus::admin {
 
 struct PlannedDeletion {
   metadata::TopicPtr topic;
-  /// The limits of retention that begin to apply; 0 for the others.
+  /// The limits of retention that begin to apply, or apply sooner; 0 for the others.
   metadata::TopicOptions limits = {};
   std::optional<std::uint32_t> partition = {};  ///< none: all
   Offset before = {};                           ///< earlier records are deleted; may be past the end
   bool begins_compaction = false;
+  bool skips_backup = false;  ///< it does not wait for the bucket, even where others do
 };
 
 struct DeletionPreview {
@@ -40,10 +41,13 @@ struct DeletionPreview {
   std::vector<Topic> topics = {};  ///< those that lose records and that the client may describe; the largest loss first
   std::uint64_t unlisted_topics = 0;
   bool has_bucket = false;
+  std::string backup_warning = {};  ///< for people: what the bucket cannot undo, or why the change will wait
 };
 
 /// For the commands of Call::planned.
 Result<std::vector<PlannedDeletion>> deletions_by(const metadata::View& view,
                                                   std::span<const metadata::Command> commands);
+/// Empty without a bucket, and if all that is deleted reaches the bucket first.
+std::string backup_warning(const metadata::View& view, std::span<const PlannedDeletion> deletions);
 
 }  // namespace walrus::admin

@@ -4,12 +4,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <chrono>
 #include <iterator>
 #include <map>
 #include <ranges>
 #include <utility>
 
+#include "admin/backup_first.h"
 #include "admin/mirrored_options.h"
 #include "admin/mirrors.h"
 #include "admin/topic_configs.h"
@@ -81,9 +81,6 @@ TopicPage page_of(const Call& call, metadata::ViewPtr view, std::string_view aft
   return page;
 }
 
-constexpr auto kCheckpointPoll = std::chrono::milliseconds(20);
-constexpr auto kCheckpointWait = std::chrono::seconds(12);  // clients give up after 15 s or more
-
 metadata::TopicConfigs values_of(const View& view, const metadata::TopicInfo& topic, const TopicDefaults& defaults) {
   metadata::TopicConfigs values{{"replicas", std::to_string(topic.replicas_wanted)}};
   for (TopicConfig& config : all_configs(view, topic, defaults)) values[config.name] = std::move(config.value);
@@ -147,26 +144,6 @@ Result<Command> plan_alteration(const View& view, const std::string& name, const
   // segments count as older than the last change.
   const bool is_same = after.configs == topic->configs && after.options == topic->options && values.empty();
   return change.configs && is_same ? Command() : command;
-}
-
-/// Waits until the topic may go, or is gone. Gives the command that deletes it.
-io::Flow<Result<Command>> await_backup(const Call& call, PartitionId id, io::Loop& loop) {
-  for (const io::TimePoint until = loop.now() + kCheckpointWait;; co_await io::delay(loop, kCheckpointPoll)) {
-    const metadata::ViewPtr view = call.metadata.view();
-    const metadata::TopicPtr topic = view->find_topic(id);
-    if (!topic) co_return Command();
-    if (topic->deleted_at == 0) co_return fail(ErrorCode::kConflict, "the deletion was cancelled");
-    if (!metadata::deletion_awaits_checkpoint(*view, *topic)) {
-      co_return metadata::completed_deletion(*view, id, topic->deleted_at);
-    }
-    if (loop.now() < until) continue;
-    const std::string error = metadata::bucket_error(*view);
-    co_return fail(
-        ErrorCode::kOutcomeUnknown,
-        fmt::format("{} takes no more writes, and is deleted as soon as the bucket has its records ({}). "
-                    "walrus-cli topic delete --no-backup does not wait for that, and topic restore cancels it",
-                    topic->name, error.empty() ? "the checkpoint is not complete yet" : error));
-  }
 }
 
 Result<Command> plan_trim(const View& view, const RecordDeletion& deletion) {
@@ -299,9 +276,12 @@ io::Flow<Status> delete_topic(Call call, TopicDeletion deletion, io::Loop& loop)
   Command command;
   command.mutable_delete_topic()->set_topic_id(id.value());
   const metadata::TopicPtr topic = view->find_topic(id);
-  if (topic && !deletion.skips_backup && !call.validate_only && metadata::deletion_awaits_checkpoint(*view, *topic)) {
+  if (topic && !deletion.skips_backup && metadata::deletion_awaits_checkpoint(*view, *topic)) {
     command.mutable_delete_topic()->set_after_checkpoint(true);
     if (const Status closed = co_await propose(call, fixed_plan(command)); !closed) co_return call.audited(closed);
+    if (call.validate_only) co_return Status();
+    // From now on the cluster completes the deletion, even if this node does not live to write its last line.
+    call.audit(fail(ErrorCode::kOutcomeUnknown, "the deletion has begun, and waits for the bucket"));
     Result<Command> last = co_await await_backup(call, id, loop);
     if (!last) co_return call.audited(Status(fail(last.error())));
     command = *std::move(last);

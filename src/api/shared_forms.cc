@@ -107,8 +107,10 @@ Json preview_json(const admin::DeletionPreview& preview) {
                       {"begins_compaction", topic.begins_compaction},
                       {"groups", std::move(groups)}});
   }
-  return {
+  Json json = {
       {"topics", std::move(topics)}, {"unlisted_topics", preview.unlisted_topics}, {"has_bucket", preview.has_bucket}};
+  if (!preview.backup_warning.empty()) json["backup_warning"] = preview.backup_warning;
+  return json;
 }
 
 Json restored_json(std::string_view reply) {

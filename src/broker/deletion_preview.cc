@@ -145,7 +145,8 @@ io::Flow<DeletionPreview> preview_deletions(PartitionReader& reader, admin::Call
   }
   std::ranges::sort(
       topics, [](const auto& a, const auto& b) { return std::tie(b.records, a.name) < std::tie(a.records, b.name); });
-  DeletionPreview preview{.has_bucket = metadata::has_bucket(*view)};
+  DeletionPreview preview{.has_bucket = metadata::has_bucket(*view),
+                          .backup_warning = admin::backup_warning(*view, deletions)};
   for (DeletionPreview::Topic& topic : topics) {
     topic.begins_compaction = topic.begins_compaction && topic.of_records > 0;
     if (topic.records == 0 && topic.uncounted_partitions == 0 && !topic.begins_compaction) continue;

@@ -2,8 +2,10 @@
 
 import json
 import re
+import subprocess
 
 from bucket_case import DirectoryCase, put, slowly
+from node_case import WALRUS_CLI
 from nodes import Client
 
 
@@ -81,3 +83,34 @@ class Slips(DirectoryCase):
         self.await_log(node, "topic t: deleted")
         self.cli(node, "topic", "restore", "t")
         self.assertEqual(Client([node]).values("t"), list(range(20)))
+
+    def test_a_trim_waits_for_the_bucket_or_says_that_it_does_not(self):
+        node, trim = self.server, ("topic", "trim", "t", "--before", "latest")
+        for words in (trim, ("topic", "delete", "t")):
+            self.assertNotIn("cannot be undone", self.cli(node, *words, "--dry-run"))
+            self.assertIn("cannot be undone", self.cli(node, *words, "--no-backup", "--dry-run"))
+        self.cli(node, *trim)
+        self.cli(node, "topic", "restore", "t", "--at", self.before)
+        self.assertEqual(Client([node]).values("t"), list(range(20)))
+
+        self.cli(node, "topic", "create", "small", "segment_entries=2")
+        put(node, "small", range(5))
+        slowly(lambda: "cannot be undone" in self.cli(node, "topic", "trim", "small", "4", "--dry-run"), "whole segments do not wait")
+
+    def test_a_pinned_level_is_named_as_the_reason_why_nothing_waits(self):
+        self.stop(self.server)
+        (bucket := self.folder / "pinned").mkdir()
+        node = self.start("--bucket", bucket, "--max-metadata-level", "13", number=2)
+        self.cli(node, "bucket", "checkpoint")
+        self.cli(node, "produce", "t", stdin="1\n")
+        for words in (("delete", "t"), ("alter", "t", "retention.ms=1"), ("trim", "t", "--before", "latest")):
+            self.assertRegex(self.cli(node, "topic", *words, "--dry-run"), "the metadata level is too low.*cannot be undone")
+
+    def test_a_deletion_is_audited_before_it_waits(self):
+        node = self.server
+        self.bucket.rename(self.bucket.with_name("away"))
+        client = self.enterContext(subprocess.Popen([WALRUS_CLI, "--addr", f"127.0.0.1:{node.port}", "topic", "delete", "t", "--yes"]))
+        self.addCleanup(client.kill)
+        self.await_log(node, '"change":"DELETE t"')
+        self.assertIn("the deletion has begun", self.log(node))
+        self.assertIsNone(client.poll())

@@ -294,6 +294,43 @@ TEST(SimulatedBucket, APartitionWithoutItsNodeDoesNotHoldUpTheDeletionOfAnotherT
   site.expect_numbered("t", 0, 5);
 }
 
+TEST(SimulatedBucket, TheDeletionOfATopicWaitsForItsPartitionWithoutANode) {
+  BucketSite site(9, 3, 60s, 1h);
+  site.order("REGISTER t partitions=3 replicas=1");
+  const std::vector<std::string> partitions = {"t", "t#1", "t#2"};
+  for (const std::string& partition : partitions) site.fill(partition, 5);
+  site.cluster.kill_process(NodeId(3));
+  site.until([&] { return !site.view()->is_up(NodeId(3)); }, "the node counts as down");
+  EXPECT_THAT(ask(site.cluster, NodeId(1), "PREVIEW DELETE t"), ::testing::HasSubstr("A partition is unavailable"));
+  EXPECT_THAT(ask(site.cluster, NodeId(1), "DELETE t"), ::testing::HasSubstr("is unavailable"));
+  site.order("DELETE t no-backup");
+  ASSERT_THAT(site.restore_topic("t", 0), ::testing::StartsWith("OK"));
+  std::uint64_t restored = 0;
+  for (const std::string& partition : partitions) restored += site.scan(partition).values.size();
+  EXPECT_EQ(restored, 10U);
+}
+
+TEST(SimulatedBucket, AWriteInFlightWhenItsTopicIsDeletedComesBack) {
+  BucketSite site(9, 3, 60s, 1h);
+  std::string topic;  // without a replica on node 1, which takes the checkpoints
+  for (int i = 0; i < 20 && (topic.empty() || site.view()->find_partition(topic)->last().has_replica(NodeId(1))); ++i) {
+    topic = "t" + std::to_string(i);
+    site.order("REGISTER " + topic + " replicas=2");
+  }
+  ASSERT_FALSE(site.view()->find_partition(topic)->last().has_replica(NodeId(1)));
+  site.fill(topic, 5);
+  const NodeId leader = leader_of(site.cluster, topic);
+  site.cluster.network().set_delays(NodeId(leader == NodeId(2) ? 3 : 2), leader, 800ms, 800ms);
+  const auto write = submit(site.cluster, leader, "PUT " + topic + " last");
+  site.cluster.world().run_for(10ms);
+  ASSERT_FALSE(write->text);
+  site.order("DELETE " + topic);
+  site.cluster.world().run_for(2s);
+  ASSERT_EQ(write->text, "OK");
+  ASSERT_EQ(site.restore_topic(topic, 0), "OK");
+  EXPECT_EQ(site.scan(topic).end, 6U);
+}
+
 }  // namespace
 
 }  // namespace walrus::sim

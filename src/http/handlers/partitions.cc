@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "admin/backup_first.h"
 #include "admin/topics.h"
 #include "base/limits.h"
 #include "broker/broker.h"
@@ -143,7 +144,10 @@ Handled trim_partition(Exchange& exchange) {
   const admin::RecordDeletion deletion{
       .partition = partition->name, .before = before.front(), .high_watermark = before.front(), .id = partition->id};
   WALRUS_CO_ASSIGN(const admin::Call call, call_or_dry_run(exchange));
-  WALRUS_CO_ASSIGN(const Offset start, co_await exchange.context.changes.run(admin::delete_records(call, deletion)));
+  WALRUS_CO_ASSIGN(const bool skips_backup, exchange.parameters.flag("no_backup"));
+  auto trim = skips_backup ? admin::delete_records(call, deletion)
+                           : admin::delete_records_after_backup(call, deletion, exchange.context.loop);
+  WALRUS_CO_ASSIGN(const Offset start, co_await exchange.context.changes.run(std::move(trim)));
   if (call.validate_only) co_return co_await preview_response(exchange, call);
   co_return json_response({{"partition", partition->index}, {"start", start.value()}});
 }

@@ -2,27 +2,25 @@
 
 #include <fmt/core.h>
 
-#include <cstdint>
-
 #include "metadata/state/backup/backup.h"
 #include "metadata/state/backup/backup_claims.h"
 #include "metadata/state/nodes/full_disks.h"
-#include "metadata/state/nodes/health.h"
 
 namespace walrus::metadata {
-namespace {
 
-bool can_wait_for_checkpoints(const View& view) {
+std::string_view why_nothing_waits(const View& view) {
   const BackupState& state = view.backup().state;
-  return view.has(Feature::kSavedDeletions) && !state.drill() && !state.location().empty() && has_bucket(view) &&
-         !any_disk_is_full(view) && !claim_is_stuck(state);
+  if (!has_bucket(view)) return "there is none";
+  if (state.drill()) return "this is a drill";
+  if (state.location().empty()) return "the backup has not begun";
+  if (!view.has(Feature::kSavedDeletions)) return "the metadata level is too low";
+  if (any_disk_is_full(view)) return "a disk is full";
+  return claim_is_stuck(state) ? "it takes no writes" : "";
 }
-
-}  // namespace
 
 bool retention_awaits_checkpoints(const View& view, const TopicInfo& topic) {
   return topic.options_version > topic.id.value() && topic.options_version >= view.backup().state.kept_from() &&
-         can_wait_for_checkpoints(view);
+         why_nothing_waits(view).empty();
 }
 
 bool is_newer_than_checkpoint(const View& view, const PartitionInfo& partition, const SegmentInfo& sealed) {
@@ -31,11 +29,13 @@ bool is_newer_than_checkpoint(const View& view, const PartitionInfo& partition, 
 
 bool deletion_awaits_checkpoint(const View& view, const TopicInfo& topic) {
   if (topic.deleted_at != 0 && view.backup().state.last_complete() > topic.deleted_at) return false;
-  if (!can_wait_for_checkpoints(view)) return false;
-  for (std::uint32_t index = 0; topic.deleted_at == 0 && index < topic.partitions; ++index) {
-    if (!is_available(view, *view.find_partition(topic, index))) return false;
-  }
-  return true;
+  return why_nothing_waits(view).empty();
+}
+
+bool checkpoint_has_records(const View& view, const PartitionInfo& partition, Offset before) {
+  if (before <= partition.start()) return true;
+  const SegmentInfo* const last = partition.segment_at(Offset(before.value() - 1));
+  return last != nullptr && last->sealed() && !is_newer_than_checkpoint(view, partition, *last);
 }
 
 Command completed_deletion(const View& view, PartitionId topic, Version deleted_at) {

@@ -10,15 +10,20 @@
 
 namespace walrus::metadata {
 
+/// Why nothing waits for the bucket now, for people; empty if deletions do.
+std::string_view why_nothing_waits(const View& view);
+
 /// The topic's settings were changed so lately that a checkpoint from before the change may still be restored. Its
 /// retention then deletes only segments that a complete checkpoint has.
 bool retention_awaits_checkpoints(const View& view, const TopicInfo& topic);
 /// No complete checkpoint has begun since this segment was sealed.
 bool is_newer_than_checkpoint(const View& view, const PartitionInfo& partition, const SegmentInfo& sealed);
 
-/// The topic is not to be deleted before a checkpoint has all its records. A topic with an unavailable partition does
-/// not wait, since it keeps checkpoints from completing.
+/// The topic is not to be deleted before a checkpoint has all its records. That includes those of an unavailable
+/// partition, whose node may come back.
 bool deletion_awaits_checkpoint(const View& view, const TopicInfo& topic);
+/// A complete checkpoint is known to have the partition's records before this offset.
+bool checkpoint_has_records(const View& view, const PartitionInfo& partition, Offset before);
 /// Deletes the topic whose deletion has waited since `deleted_at`, unless that was cancelled.
 Command completed_deletion(const View& view, PartitionId topic, Version deleted_at);
 /// For the log.

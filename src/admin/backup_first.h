@@ -1,0 +1,18 @@
+// Gets records into the bucket before they are deleted (docs/internals/adr/0083). Only on `loop`, which is that of the
+// call.
+#pragma once
+
+#include "admin/call.h"
+#include "admin/topics.h"
+#include "io/loop.h"
+
+namespace walrus::admin {
+
+/// Waits until a topic whose deletion has begun may go, or is gone. Gives the command that deletes it.
+io::Flow<Result<metadata::Command>> await_backup(const Call& call, PartitionId id, io::Loop& loop);
+
+/// As delete_records(), but after a checkpoint that has the records, if deletions wait for the bucket at all.
+/// kUnavailable if that takes long; nothing is deleted then.
+io::Flow<Result<Offset>> delete_records_after_backup(Call call, RecordDeletion deletion, io::Loop& loop);
+
+}  // namespace walrus::admin
