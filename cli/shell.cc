@@ -15,6 +15,7 @@
 #include "base/limits.h"
 #include "cli/command_line.h"
 #include "cli/console.h"
+#include "cli/deletion_preview.h"
 #include "cli/line_editor.h"
 #include "cli/line_reader.h"
 #include "cli/one_off.h"
@@ -79,6 +80,11 @@ class Shell {
     if (!line.mistake.empty()) {
       print_error(line.mistake);
       note(ExitStatus::kUsage);
+      return true;
+    }
+    if (const auto ended =
+            may_delete_records(line.request) ? confirm_deletions(connection_, line.request, {}) : std::nullopt) {
+      note(*ended);
       return true;
     }
     const auto reply = connection_.call(line.request, line.wait);

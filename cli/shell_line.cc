@@ -152,6 +152,13 @@ ShellLine parse_shell_line(std::string_view line) {
   return result;
 }
 
+bool may_delete_records(std::string_view request) {
+  constexpr std::array<std::string_view, 4> kDeletingVerbs = {"ALTER", "DEFAULTS", "TRIM", "DELETE"};
+  const std::string_view verb = take_word(request);
+  if (verb == "MIRROR") return upper_case(take_word(request)) == "PROMOTE";
+  return is_one_of(verb, kDeletingVerbs) && !request.empty();
+}
+
 bool has_secret(std::string_view line) {
   std::string_view rest = trimmed(line);
   return is_one_of(upper_case(take_word(rest)), kSecretVerbs);

@@ -26,6 +26,8 @@ struct ShellLine {
 };
 
 ShellLine parse_shell_line(std::string_view line);
+/// The request of a ShellLine is of a kind that can delete records, and that PREVIEW takes.
+bool may_delete_records(std::string_view request);
 /// The line must not go into the history.
 bool has_secret(std::string_view line);
 

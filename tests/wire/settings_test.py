@@ -3,6 +3,8 @@
 import json
 import os
 import pty
+import re
+import select
 import subprocess
 import time
 import urllib.request
@@ -99,6 +101,45 @@ class Previews(SettingsCase):
         self.await_log(node, '"values":{"retention.ms":{"old":"-1","new":"0"}}')
         self.await_log(node, "topic t: retention has deleted the offsets 0 to 99")
 
+    def test_the_shell_asks_at_a_terminal_and_not_on_a_pipe(self):
+        node = self.start()
+        self.cli(node, "topic", "create", "t", "segment_entries=4")
+        for number in range(10):
+            Client([node]).ask(f"PUT t {number}")
+        until(lambda: "up to 8 of 10" in self.cli(node, "topic", "trim", "t", "8", "--dry-run"), "two segments are sealed")
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        shell = self.enterContext(subprocess.Popen([WALRUS_CLI, "--addr", f"127.0.0.1:{node.port}"], stdin=theirs, stderr=theirs,
+                                                   stdout=theirs, env=os.environ | {"HOME": str(self.folder)}))
+        self.addCleanup(shell.kill)
+        os.close(theirs)
+
+        def answer(typed, *awaited):
+            os.write(ours, typed.encode())
+            said = ""
+            while not re.search(".*".join(map(re.escape, awaited)), said, re.DOTALL):
+                self.assertTrue(select.select([ours], [], [], 30)[0], said)
+                said += os.read(ours, 4096).decode(errors="replace")
+
+        answer("", "> ")
+        for line in ("alter t retention.ms=30", "DEFAULTS retention.ms=30", "TRIM t 8", "DELETE t"):
+            answer(line + "\n", "of 10 records are deleted", "[y/N]")
+            answer("n\n", "nothing was changed", "> ")
+        answer("ALTER t compression.type=zstd\n", "OK", "> ")
+        self.assertEqual(Client([node]).values("t"), list(range(10)))
+        answer("TRIM t 4\n", "[y/N]")
+        answer("y\n", "4", "> ")
+        self.assertIn("up to 6 of 6", self.cli(node, "topic", "delete", "t", "--dry-run"))
+        self.assertEqual(self.cli(node, stdin="DELETE t\n"), "OK\n")
+
+    def test_smaller_segments_let_the_present_retention_delete_more(self):
+        node = self.start()
+        self.cli(node, "topic", "create", "t", "retention_records=10")
+        self.fill(node, "t", 50)
+        for setting in ("segment_entries=5", "segment.ms=1"):
+            self.assertIn("up to 40 of 50", self.cli(node, "topic", "alter", "t", setting, "--dry-run"))
+        self.assertIn("none of the present", self.cli(node, "topic", "alter", "t", "compression.type=zstd", "--dry-run"))
+
     def test_the_count_is_not_below_what_is_deleted_with_uneven_sizes_and_times(self):
         node = self.start()
         self.cli(node, "topic", "create", "t", "segment_entries=100")
@@ -144,6 +185,16 @@ class GroupNames(SettingsCase):
         self.consumer(node).commit(offsets=[TopicPartition("t", 1, 8)], asynchronous=False)
         self.assertEqual(self.rows(node), [("kafka", 5), ("kafka", 8)])
 
+    def test_no_cursor_arises_in_a_partition_that_the_consumer_group_has_left_out(self):
+        node = self.start()
+        self.cli(node, "topic", "create", "t", "partitions=2")
+        for partition in ("t#0", "t#1"):
+            self.fill(node, partition, 10)
+        self.consumer(node).commit(offsets=[TopicPartition("t", 0, 8)], asynchronous=False)
+        self.assertIn("is a group of Kafka clients", self.try_cli(node, "consume", "t", "-p", "1", "-g", "billing").stderr)
+        self.cli(node, "group", "reset", "billing", "-t", "t", "-p", "1", "--to", "3")
+        self.assertEqual(self.rows(node), [("kafka", 8), ("kafka", 3)])
+
     def test_the_cursor_of_a_twin_leaves_its_offset_where_the_consumer_group_has_none(self):
         node = self.start("--max-metadata-level", "10")
         self.cli(node, "topic", "create", "t", "partitions=2")
@@ -165,6 +216,8 @@ class GroupNames(SettingsCase):
         until(lambda: node.metrics()["metadata_level"] > 10, "the level has risen")
         self.assertIn("billing is both a cursor and a group of Kafka clients", self.try_cli(node, "group", "list").stderr)
         self.assertIn("--kind", self.try_cli(node, "group", "seek", "t", "billing", "0").stderr)
+        for request in "POST /v1/topics/t/groups/billing/seek?to=0", "DELETE /v1/topics/t/groups/billing":
+            self.assertIn("kind=cursor or kind=kafka", Client([node]).once(f"API {request}").decode())
         self.cli(node, "group", "seek", "t", "billing", "70", "--kind", "kafka")
         self.assertEqual(self.rows(node), [("cursor", 50), ("kafka", 70)])
         self.cli(node, "group", "delete", "t", "billing", "--kind", "cursor")
