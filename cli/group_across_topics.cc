@@ -48,13 +48,15 @@ std::string members_table(const GroupTopics& topics) {
   for (const auto& [topic, group] : topics) {
     for (const OrderedJson& member : group.value("assignments", OrderedJson::array())) {
       std::string& text = assignments[{cell_of(member, "client_id"), cell_of(member, "host"), cell_of(member, "id")}];
-      if (!member.at("partitions").empty())
+      if (!member.at("partitions").empty()) {
         text += fmt::format("{}{}:{}", text.empty() ? "" : " ", topic, cell_of(member, "partitions"));
+      }
     }
   }
   std::vector<TableRow> rows{{"CLIENT ID", "HOST", "MEMBER ID", "ASSIGNED"}};
-  for (const auto& [member, assigned] : assignments)
+  for (const auto& [member, assigned] : assignments) {
     rows.emplace_back(member).push_back(assigned.empty() ? "-" : assigned);
+  }
   return rows.size() > 1 ? "\n" + table_text(rows) : "";
 }
 
@@ -100,8 +102,9 @@ std::string shifted_offsets(const OrderedJson& group, std::int64_t shift) {
 
 client::Result<OrderedJson> reset_in_topic(client::Connection& connection, const GroupCommandOptions& options,
                                            const GroupTopics::value_type& topic, bool dry_run) {
-  if (options.shift && topic.second.is_null())
+  if (options.shift && topic.second.is_null()) {
     return client::invalid_request(fmt::format("the group has no offsets in {} to shift", topic.first));
+  }
   OrderedJson parameters = kind_parameter(options);
   parameters["to"] = options.shift ? shifted_offsets(topic.second, *options.shift) : options.position;
   parameters["dry_run"] = dry_run;
@@ -117,18 +120,26 @@ ExitStatus print_resets(const OrderedJson& resets, const GroupCommandOptions& op
   std::uint64_t again = 0;
   std::uint64_t skipped = 0;
   std::string created;
+  std::size_t cut_short = 0;
   bool is_whole = true;
   for (const OrderedJson& reset : resets) {
     again += reset.at("again").get<std::uint64_t>();
     skipped += reset.at("skipped").get<std::uint64_t>();
-    if (reset.contains("creates"))
+    if (reset.contains("creates")) {
       created += fmt::format("The group is new in {}.\n", printable(cell_of(reset, "topic")));
+    }
     for (const OrderedJson& one : reset.at("partitions")) {
       is_whole = is_whole && !one.contains("problem");
+      if (options.shift && one.contains("to")) {
+        cut_short += one.at("to").get<std::int64_t>() - one.at("from").get<std::int64_t>() != *options.shift ? 1U : 0U;
+      }
       rows.push_back(
           {cell_of(reset, "topic"), cell_of(one, "partition"), reset.contains("creates") ? "-" : cell_of(one, "from"),
            one.contains("problem") ? "failed: " + cell_of(one.at("problem"), "detail") : cell_of(one, "to")});
     }
+  }
+  if (cut_short > 0) {
+    print_error(fmt::format("partitions in which the shift stops at the start or the end: {}", cut_short));
   }
   const std::string effect =
       again + skipped == 0 && is_whole
@@ -185,11 +196,11 @@ ExitStatus run_group_across_topics(client::Connection& connection, const GroupCo
   const auto topics = read_group(connection, options);
   if (!topics) return report(topics.error(), RequestKind::kOther, {});
   if (topics->empty() && !options.if_exists) {
-    return report(
-        ExitStatus::kRefused,
-        fmt::format("no group {} reads {}. {}", options.group, options.topics.empty() ? "any topic" : "that topic",
-                    options.action == Action::kSeek ? "To position a new group, give --topic"
-                                                    : "All groups: walrus-cli group list"));
+    return report(ExitStatus::kRefused,
+                  fmt::format("no group {} reads {}. {}", options.group,
+                              options.topics.empty() ? "any topic that you may see" : "that topic",
+                              options.action == Action::kSeek ? "To position a new group, give --topic"
+                                                              : "All groups: walrus-cli group list"));
   }
   for (const auto& [topic, group] : *topics) {
     if (!group.contains("has_twin") || !options.kind.empty()) continue;

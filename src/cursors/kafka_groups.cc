@@ -45,8 +45,8 @@ bool is_for_kafka_group(const metadata::View& view, PartitionId partition, const
   if (group == nullptr) return false;
   if (group->positions.find(partition) != nullptr) return true;
   const metadata::PartitionPtr found = view.find_partition(partition);
-  const bool moves = call.is<verbs::Seek, verbs::Forget>();
-  return moves && found && group->reads_all_partitions_of(found->topic->id);
+  return found && group->type != metadata::GroupType::kShare &&
+         std::ranges::binary_search(*group->topics, found->topic->id);
 }
 
 std::optional<Offset> offset_needed_by_twin(const metadata::View& view, const metadata::PartitionInfo& partition,

@@ -21,7 +21,7 @@ void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset 
 /// If the row's group is a work queue, adds its type, and the number of members of its share group.
 void add_queue_type(const metadata::View& view, const metadata::PartitionInfo& partition, GroupRow& row);
 
-/// The call names a consumer group with a position in the partition, or moves one that add_kafka_groups() lists.
+/// The call names a consumer group that reads any partition of this partition's topic.
 bool is_for_kafka_group(const metadata::View& view, PartitionId partition, const GroupCall& call);
 
 /// If the call deletes the cursor of twins, and the consumer group has no offset of its own in the partition: the

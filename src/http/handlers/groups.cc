@@ -84,6 +84,10 @@ Result<std::optional<bool>> chosen_kind(const Exchange& exchange) {
 /// A Seek or Forget for the group that the standings are of. It names the kind only where that makes a difference.
 Result<cursors::GroupCall> call_for(const Exchange& exchange, const Standings& standings, cursors::GroupVerb verb) {
   cursors::GroupCall call{.verb = std::move(verb)};
+  if (standings.has_twin && !exchange.parameters.has("kind")) {
+    return fail(ErrorCode::kRefused,
+                "a cursor and a group of Kafka clients have this name: choose with kind=cursor or kind=kafka");
+  }
   if (standings.has_twin) call.of_kafka = standings.known.front().is_kafka;
   WALRUS_TRY(cursors::check_kind(*exchange.context.metadata.view(), call));
   return call;
@@ -279,7 +283,7 @@ Handled seek_group(Exchange& exchange) {
   if (kind && standings.known.empty()) co_return no_such_group();
   WALRUS_CO_ASSIGN(const cursors::GroupCall call, call_for(exchange, standings, verbs::Seek{}));
   if (!standings.known.empty() && standings.known.front().is_kafka) {
-    // In a partition that the Kafka group does not read, a seek would create a cursor with the group's name.
+    // A Kafka group gets no offsets in partitions that its consumers have left out.
     partitions = partitions_of(standings.known);
     if (const std::uint32_t members = standings.known.front().members; dry_run && members > 0) {
       co_return fail(ErrorCode::kRefused,
