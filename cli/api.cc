@@ -27,8 +27,9 @@ std::string value_cell(const OrderedJson& value) { return value.is_string() ? va
 
 std::string api_path(std::initializer_list<std::string_view> segments) {
   std::string path = "/v1";
-  for (const std::string_view segment : segments)
+  for (const std::string_view segment : segments) {
     path += (segment.starts_with('~') ? "/~" : "/") + http_client::url_encoded(segment);
+  }
   return path;
 }
 
@@ -47,6 +48,9 @@ client::Result<OrderedJson> get_all_pages(client::Connection& connection, const 
   for (;;) {
     auto page = call_api(connection, "GET", path, {{"skip", rows.size()}, {"max", kRowsOfPage}});
     if (!page) return page;
+    if (!page->contains(list)) {
+      return std::unexpected(client::Error{.kind = client::ErrorKind::kProtocol, .text = "the reply has no list"});
+    }
     const bool is_last = page->at(list).size() < kRowsOfPage;
     for (OrderedJson& row : page->at(list)) rows.push_back(std::move(row));
     if (!is_last) continue;

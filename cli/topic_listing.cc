@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <unistd.h>
 #include <utility>
 #include <vector>
 
@@ -140,15 +141,28 @@ ExitStatus list_topics(client::Connection& connection, bool as_json) {
   if (const auto listed = get_all_pages(connection, "/v1/topics", "topics")) {
     note_coverage(*listed);
     for (const OrderedJson& row : listed->at("topics")) figures[row.at("name")] = row;
+  } else {
+    print_error("the sizes are unknown: " + listed.error().text);
   }
-  std::vector<TableRow> rows{{"TOPIC", "PARTITIONS", "REPLICAS", "RECORDS", "SIZE", "GROUPS"}};
+  // Scripts pick columns by their position, so a pipe gets those of version 0.3 first.
+  const bool is_piped = ::isatty(STDOUT_FILENO) == 0;
+  std::vector<TableRow> rows{is_piped ? TableRow{"TOPIC", "SEGMENTS", "REPLICAS", "LEADER", "START", "SEALED UP TO",
+                                                 "SEALED BYTES", "PARTITIONS"}
+                                      : TableRow{"TOPIC", "PARTITIONS", "REPLICAS"}};
+  rows.back().insert(rows.back().end(), {"RECORDS", "SIZE", "GROUPS"});
   for (Json& topic : *all) {
     const OrderedJson& own = figures[topic.value("topic", "")];
     topic["partitions"] = topic.value("partitions", 1U);
-    for (const char* name : {"records", "bytes"})
+    for (const char* name : {"records", "bytes"}) {
       topic[name] = own.contains(name) ? Json(own.at(name).get<std::uint64_t>()) : Json();
-    rows.push_back(row_of(topic, {"topic", "partitions", "replicas", "records"}));
+    }
+    rows.push_back(is_piped ? row_of(topic, {"topic", "segments", "replicas", "leader_node", "start_offset",
+                                             "sealed_end_offset", "sealed_bytes", "partitions", "records"})
+                            : row_of(topic, {"topic", "partitions", "replicas", "records"}));
     rows.back().insert(rows.back().end(), {size_cell(own), cell_of(own, "groups")});
+    if (topic.contains("being_deleted")) {
+      print_error(fmt::format("{} is deleted when the bucket has its records", topic.value("topic", "")));
+    }
     if (const Json up = topic.value("copies_up", Json()); !up.is_null() && up < topic.value("replicas", Json())) {
       rows.back()[2] = cell(up) + " of " + rows.back()[2];
     }
@@ -165,8 +179,9 @@ ExitStatus describe_topic(client::Connection& connection, const TopicCommandOpti
   const bool has_settings = listed && listed->contains("settings");
   // The name of a partition is no topic, so it gets its segments.
   client::Result<OrderedJson> partitions = std::unexpected(client::Error());
-  if (!options.segments)
+  if (!options.segments) {
     partitions = get_all_pages(connection, api_path({"topics", options.topic, "partitions"}), "partitions");
+  }
   if (options.json) {
     if (has_settings) description["settings"] = listed->at("settings");
     if (partitions) description["partition_offsets"] = partitions->at("partitions");
