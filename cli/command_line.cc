@@ -132,6 +132,7 @@ std::variant<CommandLine, int> parse_words(std::span<const char* const> typed, c
   CommandLine line;
   Arguments arguments;
   CLI::App app{std::string(kDescription), "walrus-cli"};
+  app.formatter(help_formatter());
   app.footer(std::string(kFooter));
   app.require_subcommand(0, 1);
   app.fallthrough();

@@ -29,6 +29,12 @@ std::vector<std::string> flags_of(const CLI::Option& option) {
   return flags;
 }
 
+std::vector<std::string> names_of(const CLI::App& command) {
+  std::vector<std::string> names = command.get_aliases();
+  names.push_back(command.get_name());
+  return names;
+}
+
 bool takes_value(const CLI::Option& option) { return option.get_expected_max() > 0; }
 
 /// Adds the line of one command to the `case` of the bash function, and those of its subcommands. `path` is the command
@@ -36,7 +42,7 @@ bool takes_value(const CLI::Option& option) { return option.get_expected_max() >
 void add_cases(const CLI::App& app, const std::string& path, const std::vector<const CLI::Option*>& everywhere,
                std::string& cases) {
   std::vector<std::string> commands;
-  for (const CLI::App* command : commands_of(app)) commands.push_back(command->get_name());
+  for (const CLI::App* command : commands_of(app)) std::ranges::copy(names_of(*command), std::back_inserter(commands));
   std::vector<std::string> flags;
   std::vector<std::string> valued;
   auto options = options_of(app);
@@ -47,13 +53,15 @@ void add_cases(const CLI::App& app, const std::string& path, const std::vector<c
   }
   std::vector<std::string> names;
   for (const CLI::Option* option : positionals_of(app)) {
-    const std::string name = option->get_name(true);
+    const std::string name = option->get_single_name();
     names.push_back(name == "topic" || name == "group" ? name : name == "of_topic" ? "group" : "-");
   }
   cases += fmt::format("    \"{}\") verbs=\"{}\"; flags=\"{}\"; valued=\"{}\"; names=({}) ;;\n", path,
                        fmt::join(commands, " "), fmt::join(flags, " "), fmt::join(valued, " "), fmt::join(names, " "));
   for (const CLI::App* command : commands_of(app)) {
-    add_cases(*command, path.empty() ? command->get_name() : path + " " + command->get_name(), everywhere, cases);
+    for (const std::string& name : names_of(*command)) {
+      add_cases(*command, path.empty() ? name : fmt::format("{} {}", path, name), everywhere, cases);
+    }
   }
 }
 

@@ -23,12 +23,44 @@ std::string unknown_command(const CLI::App& parent, const std::string& path,
   const std::string& word = unexpected.front();
   const std::string& closest =
       *std::ranges::min_element(names, {}, [&](const std::string& name) { return edit_distance(name, word); });
-  if (edit_distance(closest, word) <= 2)
+  if (edit_distance(closest, word) <= 2) {
     return fmt::format("'{}' is no command; did you mean {} {}?", word, path, closest);
+  }
   return fmt::format("'{}' is no command; {} has: {}", word, path, fmt::join(names, ", "));
 }
 
+/// Leaves out what is hidden, and CLI11's notes on types and on which options exclude others.
+class PlainFormatter final : public CLI::Formatter {
+ public:
+  std::string make_option_opts(const CLI::Option* option) const override {
+    if (option->get_type_size() == 0 || !option->nonpositional()) return {};
+    std::string value = option->get_type_name();
+    const std::size_t choices = value.find(":{");
+    value = choices == std::string::npos ? value.substr(0, value.find(':')) : value.substr(choices + 1);
+    if (value == "UINT" || value == "INT" || value == "FLOAT") value = "N";
+    const std::string& standard = option->get_default_str();
+    return " " + value + (standard.empty() ? "" : "=" + standard);
+  }
+
+  std::string make_usage(const CLI::App* app, std::string name) const override {
+    std::string usage = fmt::format("Usage: {} [OPTIONS]", name);
+    for (const CLI::Option* option : app->get_options()) {
+      if (!option->get_positional() || option->get_group().empty()) continue;
+      const std::string word = option->get_name() + (option->get_items_expected_max() > 1 ? "..." : "");
+      usage += option->get_required() ? " " + word : " [" + word + "]";
+    }
+    if (!shown_commands(*app).empty()) usage += app->get_require_subcommand_min() > 0 ? " SUBCOMMAND" : " [SUBCOMMAND]";
+    return usage + "\n";
+  }
+};
+
 }  // namespace
+
+std::shared_ptr<CLI::FormatterBase> help_formatter() {
+  auto formatter = std::make_shared<PlainFormatter>();
+  formatter->label("Positionals", "Arguments");
+  return formatter;
+}
 
 std::vector<std::string> with_help_as_flag(const CLI::App& app, std::vector<std::string> words) {
   const CLI::App* command = &app;
@@ -55,7 +87,7 @@ std::string usage_error(const CLI::App& app, const CLI::ParseError& error) {
     path += " " + command->get_name();
   }
   const std::vector<std::string> unexpected = app.remaining(true);
-  const bool is_extra = error.get_name() == "ExtrasError" && !unexpected.empty();
+  const bool is_extra = error.get_exit_code() == static_cast<int>(CLI::ExitCodes::ExtrasError) && !unexpected.empty();
   const bool has_option = !unexpected.empty() && unexpected.front().starts_with('-');
   std::string what = error.what();
   if (!shown_commands(*command).empty() && !has_option && (is_extra || error.get_name() == "RequiredError")) {

@@ -5,8 +5,11 @@
 
 #include <string>
 #include <vector>
+#include <memory>
 
 namespace walrus::cli {
+
+std::shared_ptr<CLI::FormatterBase> help_formatter();
 
 /// "help topic list" and "topic help" become "topic list --help" and "topic --help".
 std::vector<std::string> with_help_as_flag(const CLI::App& app, std::vector<std::string> words);

@@ -83,7 +83,10 @@ class TabKey : public ::testing::Test {
     expect_added(shell, "--addr " + server_.address() + " topic desc", "ribe");
     EXPECT_TRUE(other_.requests().empty());
     expect_added(shell, "consume logs --fol", "low");
-    other_.set_script([](auto) { return Action{Action::Kind::kAnswer, R"(OK {"topics":[{"topic":"theirs"}]})"}; });
+    other_.set_script([](std::string_view request) {
+      return Action{Action::Kind::kAnswer,
+                    request == "TOPICS" ? R"(OK {"topics":[{"topic":"theirs"}]})" : "ERR unknown command"};
+    });
     expect_added(shell, "get the", "irs");
     EXPECT_THAT(other_.requests(), Contains("TOPICS"));
   }

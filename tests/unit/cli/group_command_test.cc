@@ -42,7 +42,7 @@ TEST(GroupCommand, NeedsAnActionAndItsNames) {
        std::vector<std::vector<std::string>>{{"group"},
                                              {"group", "list", ""},
                                              {"group", "seek", "logs", "g"},
-                                             {"group", "delete", "logs"},
+                                             {"group", "delete"},
                                              {"consume", "logs", "--from", "earliest"}}) {
     EXPECT_EQ(run_program(arguments).status, 2) << ::testing::PrintToString(arguments);
   }

@@ -18,10 +18,10 @@ TEST(NodeTable, ShowsANodeALineInColumns) {
       R"({"node_id":2,"client_address":"h:2","state":"up","draining":true,"voter":false,"replicas_held":3},)"
       R"({"node_id":3,"client_address":"h:3","state":"down","draining":true}])");
   EXPECT_EQ(table,
-            "NODE  ADDRESS         STATE          VOTES  LEVEL  LEADS  REPLICAS  RECORDS  BYTES\n"
-            "1     127.0.0.1:9091  up             yes    1      12     40        31000    5000000000\n"
-            "2     h:2             up, draining   no     0      0      3         0        0\n"
-            "3     h:3             down, drained  no     0      0      0         0        0\n");
+            "NODE  CLI ADDRESS     STATE          VOTES  LEVEL  LEADS  REPLICAS  SEALED RECORDS  SEALED BYTES\n"
+            "1     127.0.0.1:9091  up             yes    1      12     40        31000           5000000000\n"
+            "2     h:2             up, draining   no     0      0      3         0               0\n"
+            "3     h:3             down, drained  no     0      0      0         0               0\n");
 }
 
 TEST(NodeTable, PassesOnWhatItDoesNotUnderstand) {

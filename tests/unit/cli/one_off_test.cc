@@ -81,7 +81,7 @@ TEST_F(OneOff, AnErrorOfTheServerIsOnStderrAsItCame) {
   const Outcome outcome = run({"get", "absent"});
   EXPECT_EQ(outcome.status, 1);
   EXPECT_EQ(outcome.out, "");
-  EXPECT_EQ(outcome.err, "ERR topic not found\nCreate it with: walrus-cli register absent\n");
+  EXPECT_EQ(outcome.err, "ERR topic not found\nCreate it with: walrus-cli topic create absent\n");
 }
 
 TEST_F(OneOff, WhoAsksForATopicThatIsNotThereIsShownTheWayToThoseThatAre) {
