@@ -59,8 +59,9 @@ OrderedJson gather_bundle(const client::Options& options, Bundle& bundle) {
        {"cluster", "history", "defaults", "users", "acls", "quotas", "mirrors", "transactions", "connections"}) {
     json[name] = bundle.part(name, call_api(connection, "GET", api_path({name})));
   }
-  for (const char* name : {"topics", "groups"})
+  for (const char* name : {"topics", "groups"}) {
     json[name] = bundle.part(name, get_all_pages(connection, api_path({name}), name));
+  }
   for (const OrderedJson& node : json["cluster"].value("nodes", OrderedJson::array())) {
     const std::string id = cell_of(node, "id");
     json["nodes"][id] = bundle.part("the settings and the log of node " + id,
@@ -82,8 +83,9 @@ int write_new_file(const std::string& path, std::string_view text) {
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
   if (file < 0) return errno;
   ssize_t written = 0;
-  while (!text.empty() && (written = ::write(file, text.data(), text.size())) > 0)
+  while (!text.empty() && (written = ::write(file, text.data(), text.size())) > 0) {
     text.remove_prefix(static_cast<std::size_t>(written));
+  }
   const int error = text.empty() ? 0 : errno;
   return ::close(file) == 0 || error != 0 ? error : errno;
 }
@@ -95,7 +97,10 @@ ExitStatus run_support_bundle(const client::Options& connection, const OnCallOpt
   const std::string text =
       gather_bundle(connection, bundle).dump(1, ' ', false, OrderedJson::error_handler_t::replace) + "\n";
   if (bundle.read() == 0) return report(ExitStatus::kUnreachable, "nothing was written");
-  if (options.file == "-") return print_text(text);
+  const auto unless_incomplete = [&bundle](ExitStatus printed) {
+    return bundle.missing() > 0 ? ExitStatus::kRefused : printed;
+  };
+  if (options.file == "-") return unless_incomplete(print_text(text));
   const std::string path = options.file.empty()
                                ? fmt::format("walrus-support-{:%Y%m%dT%H%M%SZ}.json", fmt::gmtime(std::time(nullptr)))
                                : options.file;
@@ -103,9 +108,9 @@ ExitStatus run_support_bundle(const client::Options& connection, const OnCallOpt
     return report(ExitStatus::kRefused,
                   fmt::format("cannot write {}: {}", path, std::generic_category().message(error)));
   }
-  if (options.json) return print_json({{"file", path}, {"missing_parts", bundle.missing()}});
-  return print_reply(
-      fmt::format("wrote {}. It has no records, passwords or keys, but the names of topics, users and hosts.", path));
+  if (options.json) return unless_incomplete(print_json({{"file", path}, {"missing_parts", bundle.missing()}}));
+  return unless_incomplete(print_reply(
+      fmt::format("wrote {}. It has no records, passwords or keys, but the names of topics, users and hosts.", path)));
 }
 
 }  // namespace walrus::cli
