@@ -44,8 +44,9 @@ std::string change_text(const Change& change, bool is_planned) {
 OrderedJson change_json(const Change& change) {
   const auto or_null = [](const std::string& value) { return value.empty() ? OrderedJson() : OrderedJson(value); };
   OrderedJson values = OrderedJson::object();
-  for (const Change::Value& one : change.values)
+  for (const Change::Value& one : change.values) {
     values[one.name] = {{"old", or_null(one.before)}, {"new", or_null(one.after)}};
+  }
   return {{"action", kChangeVerbs.at(std::to_underlying(change.kind))},
           {"subject", change.subject},
           {"values", std::move(values)}};

@@ -68,13 +68,16 @@ void check_disk(Checklist& list, const std::string& node, const OrderedJson& dis
                   milliseconds_of(disk, "slowest_sync_us"),
                   rate.is_number() ? as_bytes(rate.get<double>()) + "/s" : "too little space to test its rate");
   const OrderedJson& kind = disk.at("file_system");
-  if (kind == "tmpfs")
+  if (kind == "tmpfs") {
     return list.add(subject, found, "It is in memory (tmpfs): a reboot deletes all records. Use a disk.", true);
-  if (kind == "overlay")
+  }
+  if (kind == "overlay") {
     return list.add(subject, found, "It is a container's own file system, and is deleted with it. Mount a volume.");
+  }
   if (kind == "nfs") return list.add(subject, found, "It is on NFS. Use a local or block volume for each node.");
-  if (sync_ms > kSlowSyncMs)
+  if (sync_ms > kSlowSyncMs) {
     return list.add(subject, found, "Each write waits at least for one sync. An SSD takes about 1 ms.");
+  }
   list.add(subject, found,
            !rate.is_number()       ? "Free some space."
            : rate < kSlowDiskBytes ? "That limits writes, repair and backups together."
@@ -83,8 +86,9 @@ void check_disk(Checklist& list, const std::string& node, const OrderedJson& dis
 
 void check_link(Checklist& list, const std::string& node, const OrderedJson& link) {
   const std::string subject = fmt::format("link {} to {}", node, cell_of(link, "node"));
-  if (link.contains("error"))
+  if (link.contains("error")) {
     return list.add(subject, link.at("error"), "Check that node, and that its --raft-port can be reached.", true);
+  }
   const double round_trip_ms = milliseconds_of(link, "round_trip_us");
   const auto rate = link.at("bytes_per_second").get<double>();
   list.add(subject, fmt::format("round trip {:.2f} ms; roughly {}/s", round_trip_ms, as_bytes(rate)),
@@ -126,8 +130,9 @@ void check_clocks(Checklist& list, const std::vector<NodeReply>& replies) {
 void check_cluster(Checklist& list, const OrderedJson& cluster, const OrderedJson& login, bool has_tls) {
   const OrderedJson& findings = cluster.at("health").at("findings");
   if (findings.empty()) list.add("health", "all is well");
-  for (const OrderedJson& finding : findings)
+  for (const OrderedJson& finding : findings) {
     list.add("health", finding.at("text"), cell_of(finding, "advice"), finding.at("severity") != "warning");
+  }
   const std::size_t nodes = cluster.at("nodes").size();
   list.add("nodes", std::to_string(nodes),
            nodes < 3 ? "With fewer than three, the loss of one stops the cluster." : "");
@@ -153,8 +158,9 @@ ExitStatus run_check(const client::Options& connection_options, const OnCallOpti
   Checklist list;
   for (const std::string& node : *nodes) {  // in turn, since nodes may share a disk or a link
     const auto tested = call_api(connection, "POST", api_path({"nodes", node, "self-test"}), {}, kSelfTestTime);
-    if (!tested && tested.error().text.starts_with("not allowed"))
+    if (!tested && tested.error().text.starts_with("not allowed")) {
       return report(tested.error(), RequestKind::kOther, {});
+    }
     if (!tested) {
       list.add("node " + node, "not tested: " + tested.error().text, "walrus-cli status says more.", true);
       continue;

@@ -20,8 +20,9 @@ std::string rate_cell(const OrderedJson& client, const char* name) {
 
 ExitStatus close_client(client::Connection& connection, const ClientOptions& options) {
   const std::size_t slash = options.connection.find('/');
-  if (slash == std::string::npos)
+  if (slash == std::string::npos) {
     return report(ExitStatus::kUsage, "name the connection as client list does, as in 2/17");
+  }
   const auto closed = call_api(
       connection, "DELETE",
       api_path({"nodes", options.connection.substr(0, slash), "connections", options.connection.substr(slash + 1)}));
@@ -46,8 +47,9 @@ ExitStatus run_client(client::Connection& connection, const ClientOptions& optio
                     cell_of(one, "user"), cell_of(one, "client_id"), rate_cell(one, "received_bytes_per_second"),
                     rate_cell(one, "sent_bytes_per_second"), cell_of(one, "writes"), cell_of(one, "reads")});
   }
-  if (listed->at("total") > rows.size() - 1)
+  if (listed->at("total") > rows.size() - 1) {
     print_error(fmt::format("these are the busiest of {} connections", cell_of(*listed, "total")));
+  }
   return print_text(table_text(rows));
 }
 

@@ -48,8 +48,9 @@ void add_on_call_commands(CLI::App& app, CommandLine& line) {
       ->type_name("DURATION")
       ->transform(CLI::Validator(to_milliseconds, ""))
       ->needs("level");
-  for (CLI::App* command : {check, level})
+  for (CLI::App* command : {check, level}) {
     command->add_option("--node", options.node, "only this node")->check(from_one().description(""));
+  }
   auto* bundle =
       add_command(app, line.command, Command::kSupportBundle, "support-bundle",
                   "write the cluster's state, settings and last log lines to a file, without records or secrets");

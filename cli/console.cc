@@ -38,8 +38,9 @@ void print_line(std::string_view line) {
 }
 
 std::string advice_for(const client::Error& error, RequestKind kind, std::string_view topic) {
-  if (error.text.ends_with("it is being deleted"))
+  if (error.text.ends_with("it is being deleted")) {
     return fmt::format("To cancel that: walrus-cli topic restore {}", topic.substr(0, topic.rfind('#')));
+  }
   if (error.text.starts_with("topic not found")) {
     return kind == RequestKind::kOther ? "The topics that there are: walrus-cli topic list"
                                        : fmt::format("Create it with: walrus-cli topic create {}", topic);

@@ -113,9 +113,10 @@ ExitStatus forget(client::Connection& connection, const GroupCommandOptions& opt
     if (!reply) return report(reply.error(), RequestKind::kOther, name);
   }
   const bool existed = options.kind.empty() ? kinds.any() : options.kind == "kafka" ? kinds.kafka : kinds.cursor;
-  if (existed)
+  if (existed) {
     return print_change({Change::Kind::kDeleted, fmt::format("group {} in {}", options.group, options.topic)},
                         options.json, "OK");
+  }
   return report(options.if_exists ? ExitStatus::kOk : ExitStatus::kRefused,
                 "nothing was deleted: " + no_such_group(options));
 }

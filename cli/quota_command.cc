@@ -43,8 +43,9 @@ Result<Quota> typed_quota(const QuotaOptions& options) {
     const std::string_view name = protocol::take_until(word, '=');
     WALRUS_TRY(add_to_quota(quota, name, word));
   }
-  if (quota.entity.empty())
+  if (quota.entity.empty()) {
     return fail(ErrorCode::kInvalidArgument, "say whose quota it is: user=NAME, client-id=ID, both, or ip=ADDRESS");
+  }
   if (quota.rates.empty() != (options.action == QuotaOptions::Action::kDelete)) {
     return fail(ErrorCode::kInvalidArgument, quota.rates.empty()
                                                  ? "give a rate, as in producer_byte_rate=10MB"
@@ -65,11 +66,13 @@ Status add_to_quota(Quota& quota, std::string_view typed_name, std::string_view 
     return fail(ErrorCode::kInvalidArgument, fmt::format("{}: {}", typed_name, why));
   };
   if (std::ranges::count(kEntityTypes, name) > 0) {
-    if (value.empty())
+    if (value.empty()) {
       return wrong(fmt::format("it is empty; '{}' stands for all who have no quota of their own", kDefaultEntity));
-    if (value == "*")
+    }
+    if (value == "*") {
       return wrong(
           fmt::format("* is no pattern here; '{}' stands for all who have no quota of their own", kDefaultEntity));
+    }
     const std::string text(value);
     const bool is_new = quota.entity
                             .emplace(name, name == "user" ? typed_user(text)
@@ -127,13 +130,15 @@ ExitStatus run_quota(client::Connection& connection, const QuotaOptions& options
   if (!quota) return report(ExitStatus::kUsage, quota.error().detail);
   auto before = read_quotas(connection);
   if (!before) return report(before.error(), RequestKind::kOther, {});
-  if (const auto written = write_quota(connection, *quota); !written)
+  if (const auto written = write_quota(connection, *quota); !written) {
     return report(written.error(), RequestKind::kOther, {});
+  }
   auto after = read_quotas(connection);
   if (!after) return report(ExitStatus::kOk, "it is done; what has changed cannot be shown: " + after.error().text);
   const Change change = quota_change(quota->entity, (*before)[quota->entity], (*after)[quota->entity]);
-  if (change.values.empty() && (*after)[quota->entity].empty())
+  if (change.values.empty() && (*after)[quota->entity].empty()) {
     return print_changes({}, options.json, "there is no " + change.subject);
+  }
   return print_change(change, options.json);
 }
 

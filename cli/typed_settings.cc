@@ -49,8 +49,9 @@ Result<TypedSetting> parse_setting(std::string_view name, std::string_view value
   const Result<std::string> plain = as_plain_number(setting.value, unit_of_setting(setting.name));
   if (!plain) return fail(ErrorCode::kInvalidArgument, fmt::format("{}: {}", name, plain.error().detail));
   setting.value = *plain;
-  if (setting.value.starts_with('[') && setting.value.ends_with(']'))
+  if (setting.value.starts_with('[') && setting.value.ends_with(']')) {
     setting.value = setting.value.substr(1, setting.value.size() - 2);
+  }
   for (std::size_t at = 0; (at = setting.value.find(", ", at)) != std::string::npos;) setting.value.erase(at + 1, 1);
   if (setting.value.find_first_of(" \t\r\n") == std::string::npos) return setting;
   return fail(ErrorCode::kInvalidArgument, fmt::format("{}: '{}' has a blank", name, value));
@@ -78,8 +79,9 @@ Result<std::string> request_words(std::span<const std::string> typed) {
   std::string words;
   for (const std::string_view word : typed) {
     const std::size_t equals = word.find('=');
-    if (equals == std::string_view::npos)
+    if (equals == std::string_view::npos) {
       return fail(ErrorCode::kInvalidArgument, fmt::format("the option '{}' is not NAME=VALUE", word));
+    }
     WALRUS_ASSIGN(const TypedSetting setting, parse_setting(word.substr(0, equals), word.substr(equals + 1)));
     const bool stays = !setting.older_name.empty() && !setting.value.empty() && setting.value != "-1";
     words += fmt::format(" {}={}", stays ? setting.older_name : setting.name, setting.value);

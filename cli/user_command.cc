@@ -74,9 +74,10 @@ ExitStatus run_user(client::Connection& connection, const UserCommandOptions& op
   Change change{options.action == Action::kAdd ? Change::Kind::kCreated : Change::Kind::kChanged,
                 "user " + options.user};
   if (options.action == Action::kPassword) change.values = {{"password", "the old one", "the new one"}};
-  if (options.action == Action::kRate)
+  if (options.action == Action::kRate) {
     change.values = differences({{"bytes_per_second", rate_of(connection, options.user)}},
                                 {{"bytes_per_second", std::to_string(*options.rate)}});
+  }
   std::string request =
       fmt::format("SETUSER {} new={}", protocol::name_word(options.user), options.action == Action::kAdd ? 1 : 0);
   if (options.administrator) request += " admin=1";

@@ -38,8 +38,9 @@ client::Result<std::vector<Step>> plan_all(client::Connection& connection, const
                                            const ApplyOptions& options, const client::Security& login) {
   PlanOptions plan{.pruned = {options.prune.begin(), options.prune.end()}, .password_user = login.user};
   for (std::size_t part = 0; part < std::size(kApplyParts); ++part) {
-    if (options.only.empty() || std::ranges::count(options.only, kApplyParts[part]) > 0)
+    if (options.only.empty() || std::ranges::count(options.only, kApplyParts[part]) > 0) {
       plan.parts.insert(static_cast<Step::Part>(part));
+    }
   }
   std::multimap<Step::Part, Step> by_part;
   for (const auto plan_part : {plan_acls, plan_topics, plan_quotas}) {
@@ -69,10 +70,12 @@ client::Result<bool> run_step(client::Connection& connection, const Step& step) 
 void run_steps(client::Connection& connection, std::vector<Step>& steps) {
   std::set<Step::Part> failed;
   for (Step& step : steps) {
-    if (step.part == Step::Part::kGrants && failed.contains(Step::Part::kRevocations))
+    if (step.part == Step::Part::kGrants && failed.contains(Step::Part::kRevocations)) {
       step.mistake = "left out, since a revocation has failed";
-    if (step.part == Step::Part::kDefaults && failed.contains(Step::Part::kTopics))
+    }
+    if (step.part == Step::Part::kDefaults && failed.contains(Step::Part::kTopics)) {
       step.mistake = "left out, since a topic has failed";
+    }
     if (step.mistake.empty()) {
       const client::Result<bool> changed = run_step(connection, step);
       if (!changed) step.mistake = changed.error().text;
@@ -114,16 +117,18 @@ ExitStatus run_apply(client::Connection& connection, const ApplyOptions& options
   const std::string source = options.file == "-" ? "stdin" : options.file;
   if (!file) return report(ExitStatus::kUsage, fmt::format("{}: {}", source, file.error().detail));
   const bool is_empty = file->topics.empty() && file->acls.empty() && file->quotas.empty() && file->defaults.empty();
-  if (is_empty && !options.prune.empty())
+  if (is_empty && !options.prune.empty()) {
     return report(ExitStatus::kUsage, source + " lists nothing, so --prune would delete everything");
+  }
   auto steps = plan_all(connection, *file, options, login);
   if (!steps) return report(steps.error(), RequestKind::kOther, {});
   std::string diff;
   std::string losses;
   for (const Step& step : *steps) {
-    if (step.is_listed)
+    if (step.is_listed) {
       diff += change_text(step.change, true) +
               (step.mistake.empty() ? "" : printable("  will fail: " + step.mistake + "\n"));
+    }
     losses += step.losses;
   }
   const bool asks = !options.dry_run && !options.yes && !diff.empty() && is_interactive();

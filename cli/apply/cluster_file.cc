@@ -96,15 +96,17 @@ Result<bool> flag_of_node(const DocumentNode& node) {
 /// TOML reads `retention.ms = 1` as a table `retention`.
 Status add_settings(TopicSettings& to, const DocumentNode& node, const std::string& name) {
   if (node.kind != NodeKind::kTable) {
-    if (name.empty())
+    if (name.empty()) {
       return node.text.empty() && node.children.empty() ? Status()
                                                         : wrong_entry(node, node.name + " is a table of settings");
+    }
     WALRUS_ASSIGN(const std::string value, value_of_node(node));
     const Status added = add_typed_setting(to, name, value);
     return added ? added : wrong_entry(node, added.error().detail);
   }
-  for (const DocumentNode& child : node.children)
+  for (const DocumentNode& child : node.children) {
     WALRUS_TRY(add_settings(to, child, name.empty() ? child.name : name + "." + child.name));
+  }
   return {};
 }
 
@@ -122,8 +124,9 @@ Status add_topic_entry(ClusterFile& file, const DocumentNode& entry) {
           member, fmt::format("a topic has name, partitions, replicas, config and absent, not '{}'", member.name));
     }
   }
-  if (const auto valid = client::check_topic(topic.name); !valid)
+  if (const auto valid = client::check_topic(topic.name); !valid) {
     return wrong_entry(entry, topic.name.empty() ? "a topic has no name" : valid.error().text);
+  }
   // They have no default to go back to.
   std::erase_if(topic.settings, [](const auto& setting) {
     return setting.second.empty() && (setting.first == "partitions" || setting.first == "replicas");
@@ -182,12 +185,14 @@ Status add_quota_entry(ClusterFile& file, const DocumentNode& entry) {
       continue;
     }
     WALRUS_ASSIGN(const std::string value, value_of_node(member));
-    if (const Status taken = add_to_quota(added.quota, member.name, value); !taken)
+    if (const Status taken = add_to_quota(added.quota, member.name, value); !taken) {
       return wrong_entry(member, taken.error().detail);
+    }
   }
   if (added.quota.entity.empty()) return wrong_entry(entry, "a quota has no user, client_id or ip");
-  if (added.quota.rates.empty() && !added.absent)
+  if (added.quota.rates.empty() && !added.absent) {
     return wrong_entry(entry, "a quota has no rate; absent = true deletes it");
+  }
   file.quotas.push_back(std::move(added));
   return {};
 }
@@ -195,8 +200,9 @@ Status add_quota_entry(ClusterFile& file, const DocumentNode& entry) {
 Status check_each_once(const ClusterFile& file) {
   std::set<std::string> seen;
   for (const ClusterFile::Topic& topic : file.topics) {
-    if (!seen.insert(topic.name).second)
+    if (!seen.insert(topic.name).second) {
       return wrong_entry({}, fmt::format("the topic {} is listed twice", topic.name));
+    }
   }
   for (const ClusterFile::QuotaEntry& entry : file.quotas) {
     const std::string subject = quota_change(entry.quota.entity, {}, {}).subject;
@@ -230,9 +236,10 @@ Result<ClusterFile> parse_cluster_file(std::string_view bytes) {
                      : section.name == "acls"   ? add_acl_entry
                      : section.name == "quotas" ? add_quota_entry
                                                 : nullptr;
-    if (add == nullptr)
+    if (add == nullptr) {
       return wrong_entry(section,
                          fmt::format("the file has topics, acls, quotas and defaults, not '{}'", section.name));
+    }
     const auto is_table = [](const DocumentNode& entry) { return entry.kind == NodeKind::kTable; };
     if (is_table(section) || !section.text.empty() || !std::ranges::all_of(section.children, is_table)) {
       return wrong_entry(section,
@@ -281,8 +288,9 @@ std::string cluster_file_toml(const ClusterFile& file) {
   const auto add_table = [&text](const std::string& heading, const OrderedJson& table) {
     text += fmt::format("{}{}\n", text.empty() ? "" : "\n", heading);
     for (const auto& [name, value] : table.items()) {
-      if (!value.is_object())
+      if (!value.is_object()) {
         text += fmt::format("{} = {}\n", name.contains('.') ? toml_value(name) : name, toml_value(value));
+      }
       for (const auto& [inner, setting] : value.items()) {
         if (value.is_object()) text += fmt::format("{}.{} = {}\n", name, toml_value(inner), toml_value(setting));
       }

@@ -36,11 +36,13 @@ Step acl_step(const ListedAcl& acl, bool adds) {
 
 /// These are no errors of the file, so that they stop no other revocation.
 std::string mistake_in_acl(const ListedAcl& acl) {
-  if (std::ranges::count(kOperations, acl.operation) == 0)
+  if (std::ranges::count(kOperations, acl.operation) == 0) {
     return fmt::format("invalid argument: the operation '{}' is none of {}", acl.operation,
                        fmt::join(kOperations, ", "));
-  if (acl.host != "*" && !canonical_address(acl.host))
+  }
+  if (acl.host != "*" && !canonical_address(acl.host)) {
     return fmt::format("invalid argument: the host '{}' is no IP address", acl.host);
+  }
   return {};
 }
 

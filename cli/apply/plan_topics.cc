@@ -112,8 +112,9 @@ client::Result<void> plan_topic(client::Connection& connection, const ClusterFil
                                       topic.name, partitions)));
     changed.erase("partitions");
   }
-  if (!changed.empty())
+  if (!changed.empty()) {
     steps.push_back(alter_step(connection, "topic " + topic.name, "ALTER " + topic.name, changed, **present));
+  }
   return {};
 }
 
@@ -162,8 +163,9 @@ client::Result<std::vector<Step>> plan_topics(client::Connection& connection, co
     const auto all = all_topics(connection);
     if (!all) return std::unexpected(all.error());
     for (const auto& topic : *all) {
-      if (const std::string name = topic.at("topic"); !listed.contains(name) && !is_being_deleted(connection, name))
+      if (const std::string name = topic.at("topic"); !listed.contains(name) && !is_being_deleted(connection, name)) {
         steps.push_back(deletion_step(connection, name));
+      }
     }
   }
   if (!options.parts.contains(Step::Part::kDefaults) || file.defaults.empty()) return steps;
