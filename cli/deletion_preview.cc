@@ -41,6 +41,13 @@ std::string topic_loss_text(const nlohmann::json& topic) {
   return text;
 }
 
+std::string note_on_age(const std::string& request, const std::string& preview) {
+  const bool limits_age = request.contains("retention.ms=") || request.contains("retention_ms=");
+  return limits_age && preview_text(preview).contains("records are deleted")
+             ? "The count includes records that reach this age within the next hour.\n"
+             : "";
+}
+
 }  // namespace
 
 void add_preview_flags(CLI::App& command, PreviewOptions& options) {
@@ -73,7 +80,7 @@ ExitStatus print_preview(const std::string& json, bool as_json) {
 
 client::Result<std::string> preview_request(client::Connection& connection, const std::string& request) {
   const auto reply = ask(connection, "PREVIEW " + request, kCountingTime);
-  if (reply) return preview_text(*reply);
+  if (reply) return preview_text(*reply) + note_on_age(request, *reply);
   if (reply.error().kind == client::ErrorKind::kServer && !client::is_transient(reply.error().text)) return reply;
   return fmt::format("What this deletes is unknown: {}.\n", reply.error().text);
 }
@@ -89,9 +96,12 @@ std::optional<ExitStatus> confirm_deletions(client::Connection& connection, cons
   if (options.dry_run) {
     const auto reply = ask(connection, "PREVIEW " + request, kCountingTime);
     if (!reply) return report(reply.error(), RequestKind::kOther, topic);
-    return print_preview(*reply, options.json);
+    const ExitStatus printed = print_preview(*reply, options.json);
+    print_stderr("{}", note_on_age(request, *reply));
+    return printed;
   }
-  if (options.yes || !is_interactive() || !announce_deletions(connection, request) || agrees_to(connection, "Go on")) {
+  // A script is told, but not asked: those written for earlier versions do not give --yes.
+  if (options.yes || !announce_deletions(connection, request) || !is_interactive() || agrees_to(connection, "Go on")) {
     return std::nullopt;
   }
   return report(ExitStatus::kRefused, "nothing was changed");

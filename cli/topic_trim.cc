@@ -109,9 +109,9 @@ ExitStatus trim_exactly(client::Connection& connection, const TopicCommandOption
   for (OrderedJson& loss : preview.at("topics"))
     loss["of_records"] = std::max(records, loss.at("of_records").get<std::uint64_t>());
   if (options.preview.dry_run) return print_preview(json_line(preview), options.json);
-  if (const std::string losses = preview_text(json_line(preview));
-      !losses.empty() && !options.preview.yes && is_interactive()) {
+  if (const std::string losses = preview_text(json_line(preview)); !losses.empty() && !options.preview.yes) {
     print_stderr("{}", losses);
+    if (!is_interactive()) return report(ExitStatus::kUsage, "nothing was deleted: say --yes when it is meant");
     if (!agrees_to(connection, "Go on")) return report(ExitStatus::kRefused, "nothing was changed");
   }
   std::vector<Change> changes;

@@ -66,6 +66,7 @@ class Week(NodeCase):
         until(lambda: self.json("topic ls")[0]["records"] == 20, "20 records are listed")
         self.assertRegex(self.say("topic ls"), r"LEADER .* PARTITIONS +RECORDS.*\norders +2 +1 of 3 +1 +0 +0 +0 +2 +20 ")
         self.assertIn("3 of 10 records", self.say("topic trim orders --before 3 -p 1 --dry-run"))
+        self.assertIn("say --yes", self.refusal("topic trim orders --before 3 -p 1", 2))
         self.assertIn("start: 0 -> 3", self.say("topic trim orders --before 3 -p 1 --yes"))
         partitions = [TopicPartition("orders", number) for number in (0, 1)]
         witness = self.consumer()
@@ -73,6 +74,10 @@ class Week(NodeCase):
         self.say("topic trim orders --before latest --yes")
         self.assertEqual([(one["start"], one["end"]) for one in self.json("topic describe orders")["partition_offsets"]], [(10, 10)] * 2)
         self.assertIn("nothing was changed", self.say("topic trim orders --before latest --yes"))
+
+    def test_a_script_is_told_what_a_lower_retention_deletes(self):
+        self.fill("orders")
+        self.assertRegex(self.change("topic alter orders retention.ms=30"), r"(?s)20 of 20 records are deleted.*within the next hour")
 
     def test_a_group_is_shown_and_moved_across_its_topics(self):
         self.fill("orders")
@@ -103,6 +108,9 @@ class Week(NodeCase):
         self.assertIn("deleted", self.say("quota rm user=ann client-id=app"))
         self.assertEqual(self.json("quota list"), [])
         self.say("user add ann", stdin="her password\n")
+        self.change("acl add ann all topic payments")
+        absent = {"acls": [{"user": "ann", "operations": ["write"], "resource": "topic", "name": "payments", "absent": True}]}
+        self.assertIn("still applies", self.try_cli(self.one, "apply", "-f", "-", stdin=json.dumps(absent)).stderr)
         self.assertIn("allow ann describe_configs on topic orders", self.change("acl add User:ann DescribeConfigs topic orders"))
         self.assertIn("nothing was changed", self.change("acl add ann describe_configs topic orders"))
 
