@@ -7,6 +7,7 @@
 
 #include "base/ip_address.h"
 #include "cli/apply/plan.h"
+#include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/transformed.h"
 #include "client/answer.h"
@@ -75,6 +76,16 @@ std::set<ListedAcl> unwanted_acls(const ClusterFile& file, const std::set<Listed
   return unwanted;
 }
 
+/// Taking one operation away changes nothing while the user has "all".
+void note_covered(const std::set<ListedAcl>& unwanted, const std::set<ListedAcl>& present) {
+  for (const ListedAcl& acl : unwanted) {
+    ListedAcl all = acl;
+    all.operation = "all";
+    if (!present.contains(all) || unwanted.contains(all)) continue;
+    print_error(fmt::format("the absent {} still applies, through the {}", acl.text(), all.text()));
+  }
+}
+
 }  // namespace
 
 client::Result<std::vector<Step>> plan_acls(client::Connection& connection, const ClusterFile& file,
@@ -97,6 +108,7 @@ client::Result<std::vector<Step>> plan_acls(client::Connection& connection, cons
   for (const ListedAcl& acl : present) {
     if (prunes && !wanted.contains(acl) && acl.user != user) unwanted.insert(acl);
   }
+  if (options.parts.contains(Step::Part::kRevocations)) note_covered(unwanted, present);
   for (const bool adds : {true, false}) {
     for (const ListedAcl& acl : adds ? wanted : unwanted) {
       Step step = acl_step(acl, adds);
