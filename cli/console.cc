@@ -14,6 +14,9 @@
 namespace walrus::cli {
 namespace {
 
+constexpr const char* kPortHint =
+    "\nIf that happens each time, check that the address has the node's --client-port, not its Kafka port.";
+
 bool colour_on_stderr() {
   const char* terminal = std::getenv("TERM");
   const char* no_colour = std::getenv("NO_COLOR");
@@ -103,7 +106,9 @@ std::string explain(const client::Error& error, RequestKind kind, std::string_vi
     case client::ErrorKind::kNotSent:
       return text + " Nothing was carried out; try again.";
     case client::ErrorKind::kOutcomeUnknown:
-      return text + "\n" + unknown_outcome(kind, topic);
+      // A Kafka port that requires TLS closes the connection without a reply.
+      return text + "\n" + unknown_outcome(kind, topic) +
+             (error.text.contains("closed") || error.text.contains("reset") ? kPortHint : "");
     case client::ErrorKind::kProtocol:
       return text + " Is this the client port of a Walrus node?";
     case client::ErrorKind::kDenied:
