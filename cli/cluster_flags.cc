@@ -70,7 +70,7 @@ void add_node(CLI::App& app, CommandLine& line) {
   auto* remove = add(NodeOptions::Action::kRemove, "remove", "remove a node from the cluster permanently");
   for (auto* change : {drain, remove}) {
     change->add_option("node", line.node.node, "the node's id")->required()->check(from_one());
-    change->add_flag("--yes", line.node.yes, "do not ask at a terminal");
+    change->add_flag("--yes,-y", line.node.yes, "do not ask at a terminal");
     change->add_flag("--dry-run", line.node.dry_run, "only print what it would do to redundancy and disk space");
   }
   remove->add_flag("--lose-data", line.node.lose_data, "even if it has the only replica of some data");
@@ -83,6 +83,7 @@ void add_transaction(CLI::App& app, CommandLine& line) {
                 line.transactions.json);
   auto* abort = transaction->add_subcommand("abort", "abort an open transaction, and fence its producer");
   add_word(abort, "id", line.transactions.abort, "its transactional id");
+  add_json_flag(abort, line.transactions.json);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/text_encoding.h"
+#include "cli/changes.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/table.h"
@@ -40,7 +41,10 @@ ExitStatus run_transaction(client::Connection& connection, const TransactionOpti
   const bool lists = options.abort.empty();
   const auto reply = ask(connection, lists ? "TRANSACTIONS" : "ABORT " + protocol::name_word(options.abort));
   if (!reply) return report(reply.error(), RequestKind::kOther, {});
-  if (!lists) return print_text("OK\n");
+  if (!lists) {
+    return print_change({.subject = "transaction " + options.abort, .values = {{"state", "open", "aborted"}}},
+                        options.json, "OK");
+  }
   const Json page = Json::parse(*reply, nullptr, false);
   if (options.json || !page.contains("transactions")) return print_text(*reply + "\n");
   std::vector<TableRow> rows{{"TRANSACTIONAL ID", "STATE", "AGE", "TIMEOUT", "PARTITIONS"}};
