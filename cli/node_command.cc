@@ -90,16 +90,16 @@ std::string node_table(const std::string& json) {
   if (!nodes.is_array()) return json + "\n";
   std::vector<TableRow> rows{
       {"NODE", "CLI ADDRESS", "STATE", "VOTES", "LEVEL", "LEADS", "REPLICAS", "SEALED RECORDS", "SEALED BYTES"}};
+  const bool racks = std::ranges::any_of(nodes, [](const Json& node) { return node.contains("rack"); });
+  if (racks) rows[0].emplace_back("RACK");
   const bool kafka = std::ranges::any_of(
       nodes, [](const Json& node) { return node.is_object() && !node.value("kafka_address", "").empty(); });
   if (kafka) rows[0].emplace_back("KAFKA ADDRESS");
-  const bool racks = std::ranges::any_of(nodes, [](const Json& node) { return node.contains("rack"); });
-  if (racks) rows[0].emplace_back("RACK");
   for (const Json& node : nodes) {
     if (!node.is_object()) return json + "\n";
     rows.push_back(row_of(node));
-    if (kafka) rows.back().push_back(node.value("kafka_address", std::string("-")));
     if (racks) rows.back().push_back(node.value("rack", std::string("-")));
+    if (kafka) rows.back().push_back(node.value("kafka_address", std::string("-")));
   }
   return table_text(rows);
 }
