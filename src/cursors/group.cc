@@ -286,7 +286,9 @@ void Group::end() {
 
 void Group::write_activity(metadata::CommitCursors::Position& to) {
   const io::TimePoint now = context_->loop.turn_time();
-  const bool has_advanced = position() > record_.stored().offset;
+  const metadata::PartitionPtr partition = context_->view()->find_partition(context_->partition);
+  const Offset start = partition ? partition->start() : Offset();  // a trim moves the cursor too, and is no use of it
+  const bool has_advanced = position() > std::max(record_.stored().offset, start);
   if (has_advanced && active_minutes_ < metadata::GroupInfo::kMinutesOfUse && now >= next_active_minute_) {
     ++active_minutes_;
     next_active_minute_ = now + std::chrono::minutes(1);

@@ -4,11 +4,20 @@
 #include <utility>
 #include <vector>
 
+#include "metadata/state/backup/restored_topic.h"
 #include "metadata/state/nodes/placement.h"
 #include "metadata/state/partitions/changed_partitions.h"
 
 namespace walrus::leader {
 namespace {
+
+/// A restore has put records in front of `former_start`. The leader's own copy of an unused cursor goes back too.
+void rewind_unused_cursor(const metadata::View& view, const metadata::PartitionInfo& partition, Offset former_start,
+                          cursors::GroupTable& groups) {
+  if (!metadata::shared_cursor_follows_start(view, partition, former_start)) return;
+  if (groups.shared().position() > former_start) return;
+  groups.shared().reset(partition.start(), [](const auto&) {});
+}
 
 constexpr std::size_t kMaxIdleRollsInFlight = 256;
 constexpr std::size_t kIdleChecksAtATime = 1'024;
@@ -73,8 +82,14 @@ void LeaderTable::follow() {
   const metadata::ViewPtr view = context_.metadata.view();
   const metadata::ViewPtr before = std::exchange(followed_, view);
   following_ = true;
-  metadata::each_changed_partition(before.get(), *view,
-                                   [this](const auto*, const auto& partition) { follow(partition.id, &partition); });
+  metadata::each_changed_partition(before.get(), *view, [&](const auto* earlier, const auto& partition) {
+    follow(partition.id, &partition);
+    if (earlier == nullptr || earlier->start() <= partition.start()) return;
+    const auto leader = leaders_.find(partition.id);
+    if (leader != leaders_.end()) {
+      rewind_unused_cursor(*view, partition, earlier->start(), leader->second->reads().groups());
+    }
+  });
   if (&view->deleted_partitions() != &before->deleted_partitions()) {
     std::vector<PartitionId> deleted;
     for (const auto& [id, leader] : leaders_) {

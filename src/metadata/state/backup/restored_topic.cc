@@ -11,6 +11,7 @@
 #include "metadata/state/budget.h"
 #include "metadata/state/consumer_groups/consumer_group_store.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/cursors/cursor_table.h"
 #include "metadata/state/partitions/segment_table.h"
 #include "metadata/state/partitions/topic_table.h"
 #include "metadata/state/transactions/transaction_index.h"
@@ -57,6 +58,11 @@ Status undo_trim(Draft& draft, Version index, const Snapshot::Topic& from, const
   partition->segments = SegmentList(std::move(segments));
   partition->first_kept = std::min(before->first_kept, Offset(from.first_kept()));
   partition->last_eviction = index;
+  if (shared_cursor_follows_start(draft, *before, before->start())) {
+    GroupInfo shared = draft.groups(*before)->get(kSharedGroup);
+    shared.offset = partition->start();
+    put_cursor(draft, *before, std::string(kSharedGroup), std::move(shared));
+  }
   draft.put_partition(std::move(partition));
   for (const Snapshot::PartitionAborts& aborts : content.aborts()) {
     if (aborts.partition() != from.id()) continue;
@@ -135,6 +141,11 @@ Status adopt_offsets(Draft& draft, Version index, NewIds& ids, const Snapshot::C
 }
 
 }  // namespace
+
+bool shared_cursor_follows_start(const View& view, const PartitionInfo& partition, Offset start) {
+  const GroupInfo shared = view.groups(partition)->get(kSharedGroup);
+  return view.has(Feature::kCancelledDeletions) && shared.active_minutes == 0 && shared.offset <= start;
+}
 
 Status stage_restored_piece(Draft& draft, const ChangeBackup::RestorePiece& piece) {
   const BackupState& before = draft.backup().state;

@@ -13,6 +13,9 @@ inline constexpr std::size_t kMaxRestoredTopicBytes = std::size_t{32} << 20;
 /// kConflict unless the piece is the first, or continues the staged ones.
 Status stage_restored_piece(Draft& draft, const ChangeBackup::RestorePiece& piece);
 
+/// Only trims have moved GET's cursor, up to the `start` of the partition. It goes back when a restore undoes them.
+bool shared_cursor_follows_start(const View& view, const PartitionInfo& partition, Offset start);
+
 /// `bytes`: a RestoredTopic. After an error, or if an invariant is broken, the caller has to discard the draft.
 Status restore_topic(Draft& draft, Version index, const std::string& bytes);
 
