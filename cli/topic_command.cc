@@ -18,7 +18,9 @@
 #include "cli/topic_trim.h"
 #include "cli/transformed.h"
 #include "cli/typed_settings.h"
+#include "protocol/restore_words.h"
 #include "protocol/typed_position.h"
+#include "protocol/words.h"
 
 namespace walrus::cli {
 namespace {
@@ -102,27 +104,55 @@ ExitStatus remove(client::Connection& connection, const TopicCommandOptions& opt
   return print_change({Change::Kind::kDeleted, "topic " + options.topic}, options.json, "OK");
 }
 
+/// Those of a restore, by Kafka's names.
+Result<std::string> setting_words(const TopicCommandOptions& options) {
+  TopicSettings settings;
+  for (const std::string_view word : options.options) {
+    const std::size_t equals = word.find('=');  // run_topic() has checked the words
+    WALRUS_TRY(add_typed_setting(settings, word.substr(0, equals), word.substr(equals + 1)));
+  }
+  if (!settings.contains("partitions") && !settings.contains("replicas")) return request_words(settings);
+  return fail(ErrorCode::kInvalidArgument,
+              "a restore keeps the partitions and replicas: change them afterwards, with topic alter");
+}
+
+ExitStatus print_restored(std::string_view reply, const TopicCommandOptions& options) {
+  std::string_view words = protocol::take_until(reply, '\n');
+  while (!reply.empty()) print_error(std::string(protocol::take_until(reply, '\n')));
+  std::string checkpoint(protocol::take_word(words));
+  std::string prepended;
+  for (auto word = protocol::take_word(words); !word.empty(); word = protocol::take_word(words)) {
+    if (word == "partial") checkpoint += " partial";
+    if (word.starts_with("prepended=")) prepended = word.substr(word.find('=') + 1);
+  }
+  const std::string& name = options.new_name.empty() ? options.topic : options.new_name;
+  Change change{.subject = "topic " + name, .values = {{"restored", "", checkpoint}}};
+  if (!prepended.empty()) change.values.push_back({"prepended", "", prepended});
+  if (options.json) return print_change(change, true);
+  if (checkpoint == "cancelled")
+    return print_reply("The deletion had not finished, and is cancelled. No record was deleted.");
+  if (prepended.empty()) return print_reply("restored as of " + checkpoint);
+  return print_reply(
+      fmt::format("restored {} records at the start of {}, which keeps all its later ones", prepended, name));
+}
+
 ExitStatus restore(client::Connection& connection, const TopicCommandOptions& options) {
   constexpr auto kBucketTime = std::chrono::minutes(2);
   const std::string typed = options.at.starts_with('-') ? parse_position(options.at).value_or(options.at) : options.at;
   const auto at_ms = protocol::parse_typed_time(typed.empty() ? "latest" : typed);
   if (!at_ms) return report(ExitStatus::kUsage, "--at: " + at_ms.error().detail);
-  const std::string at = options.at.empty() ? "" : fmt::format(" at={}", *at_ms);
-  const std::string as = options.new_name.empty() ? "" : " as=" + options.new_name;
-  const auto reply = ask(connection, "RESTORE " + options.topic + at + as, kBucketTime);
+  const Result<std::string> settings = setting_words(options);
+  if (!settings) return report(ExitStatus::kUsage, settings.error().detail);
+  const auto ask_with = [&](std::string_view time_word) {
+    const std::string at = options.at.empty() ? "" : fmt::format(" {}={}", time_word, *at_ms);
+    const std::string as = options.new_name.empty() ? "" : " as=" + options.new_name;
+    return ask(connection, "RESTORE " + options.topic + at + as + *settings, kBucketTime);
+  };
+  auto reply = ask_with(protocol::is_checkpoint_name(options.at) ? "checkpoint" : "at");
+  const bool is_old_server = !reply && reply.error().text.contains("'checkpoint' is not known");
+  if (is_old_server) reply = ask_with("at");
   if (!reply) return report(reply.error(), RequestKind::kOther, options.topic);
-  const std::string& name = options.new_name.empty() ? options.topic : options.new_name;
-  const std::size_t mark = reply->find(" beyond-retention");
-  if (mark != std::string::npos) {
-    print_error(fmt::format(
-        "the retention of {0} is likely to delete the oldest restored records again. To keep them, raise it "
-        "with walrus-cli topic alter {0}, and restore once more",
-        name));
-  }
-  if (options.json) return print_change({.subject = "topic " + name, .values = {{"restored", "", *reply}}}, true);
-  if (*reply == "cancelled")
-    return print_reply("The deletion had not finished, and is cancelled. No record was deleted.");
-  return print_reply("restored as of " + reply->substr(0, mark));
+  return print_restored(*reply, options);
 }
 
 ExitStatus recover(client::Connection& connection, const std::string& partition) {

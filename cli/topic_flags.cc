@@ -136,11 +136,13 @@ void add_topic_commands(CLI::App& app, CommandLine& line) {
   auto* restore =
       add(TopicAction::kRestore, "restore", "undo a deletion, a trim or a lower retention, from the bucket");
   restore
-      ->add_option(
-          "--at", options.at,
-          "a time before the mistake, such as 2026-12-20T10:00:00Z or -1h, or latest; not needed for a deleted topic")
+      ->add_option("--at", options.at,
+                   "a time before the mistake, such as 2026-12-20T10:00:00Z or -1h; latest; or a checkpoint as bucket "
+                   "list names it. Not needed for a deleted topic")
       ->check(reject_empty);
   restore->add_option("--as", options.new_name, "create a copy with this name")->check(reject_empty);
+  restore->add_option("settings", options.options,
+                      "NAME=VALUE for a topic that is created, such as retention.ms=-1 or cleanup.policy=delete");
   add(TopicAction::kRecover, "recover",
       "reopen a topic whose disks are permanently lost: gives up the records that only they held, and reports them")
       ->add_flag("--lose-data", options.lose_data, "required, since records are given up")

@@ -12,6 +12,7 @@
 #include "admin/topic_configs.h"
 #include "admin/users.h"
 #include "base/text_encoding.h"
+#include "protocol/words.h"
 #include "security/scram.h"
 
 namespace walrus::api {
@@ -114,9 +115,17 @@ Json preview_json(const admin::DeletionPreview& preview) {
 }
 
 Json restored_json(std::string_view reply) {
-  return {{"checkpoint", reply == "cancelled" ? Json() : Json(reply.substr(0, reply.find(' ')))},
-          {"partial", reply.contains(" partial")},
-          {"beyond_retention", reply.contains(" beyond-retention")}};
+  const std::string_view words = protocol::take_until(reply, '\n');
+  Json warnings = Json::array();
+  while (!reply.empty()) warnings.push_back(protocol::take_until(reply, '\n'));
+  constexpr std::string_view kPrepended = " prepended=";
+  std::string_view count = words.contains(kPrepended) ? words.substr(words.find(kPrepended) + kPrepended.size()) : "";
+  const auto prepended = protocol::parse_number(protocol::take_word(count));
+  return {{"checkpoint", words == "cancelled" ? Json() : Json(words.substr(0, words.find(' ')))},
+          {"partial", words.contains(" partial")},
+          {"beyond_retention", words.contains(" beyond-retention")},
+          {"prepended", prepended ? Json(*prepended) : Json()},
+          {"warnings", std::move(warnings)}};
 }
 
 Json options_json(const metadata::TopicInfo& topic) {

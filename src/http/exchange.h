@@ -12,6 +12,7 @@
 #include "access/auth_context.h"
 #include "admin/call.h"
 #include "admin/topic_defaults.h"
+#include "admin/topic_restore.h"
 #include "base/memory_pools.h"
 #include "broker/partition_reader.h"
 #include "cursors/requester.h"
@@ -50,8 +51,7 @@ struct Context {
   /// The JSON of a schema of the registry. Empty: there is none.
   std::function<io::Flow<Result<std::string>>(std::uint32_t id)> schema = {};
   /// Gives the reply to RESTORE. Empty: the node has no bucket.
-  std::function<io::Flow<Result<std::string>>(std::string topic, std::string new_name, std::int64_t at_ms)> restore =
-      {};
+  std::function<io::Flow<Result<std::string>>(admin::TopicRestore)> restore = {};
   storage::DecompressionBudget decompressed{};
   std::size_t max_scan_bytes = kLargestMemory.http_scans;
   std::size_t scan_bytes = 0;         ///< in the buffers of all RecordScans

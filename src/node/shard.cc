@@ -192,11 +192,11 @@ void Shard::open_text_side() {
     });
   });
   if (!node_.backup_) return;
-  router_->set_restorer([this](std::string topic, std::string name, std::int64_t at_ms, auto done) {
-    node_.backup_loop_->post([this, request = backup::TopicRestore{std::move(topic), std::move(name), at_ms},
-                              done = io::on_loop(environment_.loop, std::move(done))]() mutable {
-      node_.backup_->restore(std::move(request), std::move(done));
-    });
+  router_->set_restorer([this](admin::TopicRestore asked, auto done) {
+    node_.backup_loop_->post(
+        [this, request = std::move(asked), done = io::on_loop(environment_.loop, std::move(done))]() mutable {
+          node_.backup_->restore(std::move(request), std::move(done));
+        });
   });
   router_->set_checkpointer([this](io::Duration timeout, auto done) {
     node_.backup_loop_->post([this, timeout, done = io::on_loop(environment_.loop, std::move(done))]() mutable {

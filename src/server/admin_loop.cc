@@ -44,10 +44,8 @@ net::SessionOptions session_options(const ThreadContext& shards, io::Loop& loop,
 }
 
 /// The backup runs on the admin loop.
-io::Flow<Result<std::string>> restore_from_bucket(backup::NodeBackup* backup, std::string topic, std::string new_name,
-                                                  std::int64_t at_ms) {
-  co_return co_await io::completion<Result<std::string>>(
-      [&](auto done) { backup->restore({topic, new_name, at_ms}, done); });
+io::Flow<Result<std::string>> restore_from_bucket(backup::NodeBackup* backup, admin::TopicRestore request) {
+  co_return co_await io::completion<Result<std::string>>([&](auto done) { backup->restore(request, done); });
 }
 
 }  // namespace

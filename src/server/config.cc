@@ -17,6 +17,7 @@
 #include "base/units.h"
 #include "base/version.h"
 #include "net/tcp_acceptor.h"
+#include "protocol/restore_words.h"
 #include "protocol/typed_position.h"
 #include "server/kafka_listeners.h"
 #include "server/security_checks.h"
@@ -264,8 +265,10 @@ Status read_restore_flags(const CommandLine& line, Config& config) {
   const auto timeline = backup::parse_timeline(line.timeline);
   if (!timeline && !line.timeline.empty()) return wrong("--timeline: walrus-cli bucket list shows the ids");
   config.bucket.location = *location;
-  config.restore =
-      RestoreFlags{.at_ms = *at_ms, .timeline = timeline.value_or(0), .drill = line.drill || !config.test_copy.empty()};
+  config.restore = RestoreFlags{.at_ms = *at_ms,
+                                .timeline = timeline.value_or(0),
+                                .drill = line.drill || !config.test_copy.empty(),
+                                .names_checkpoint = protocol::is_checkpoint_name(line.restore_at)};
   return {};
 }
 

@@ -53,6 +53,7 @@ struct RestoreFlags {
   std::int64_t at_ms = INT64_MAX;
   std::uint64_t timeline = 0;
   bool drill = false;
+  bool names_checkpoint = false;  ///< `at_ms` was written as the name of a checkpoint
 };
 
 struct Config {

@@ -46,7 +46,9 @@ bool was_in_a_cluster(io::Disk& disk, const Config& config) {
 
 Status fill_directory(io::Disk& disk, const std::string& directory, const Config& config) {
   io::AsioLoop source("restore");  // provides the time and random numbers
-  const backup::RestoreOptions options{.choice = {.at_ms = config.restore->at_ms, .timeline = config.restore->timeline},
+  const backup::RestoreOptions options{.choice = {.at_ms = config.restore->at_ms,
+                                                  .timeline = config.restore->timeline,
+                                                  .is_name = config.restore->names_checkpoint},
                                        .location = config.bucket.location,
                                        .drill = config.restore->drill,
                                        .node = config.node_id,

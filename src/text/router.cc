@@ -3,6 +3,8 @@
 #include <concepts>
 #include <utility>
 
+#include "api/shared_forms.h"
+#include "protocol/restore_words.h"
 #include "text/admin/requests.h"
 #include "text/execute.h"
 #include "text/verb_actions.h"
@@ -112,14 +114,20 @@ TextFlow start_scrub(const ScrubStarter& starter, const admin::Call& call) {
 }
 
 TextFlow call_bucket(const TopicRestorer& restorer, const Checkpointer& checkpointer, const admin::Call& call,
-                     const protocol::Request& request) {
+                     const protocol::Request& request, admin::TopicDefaults defaults) {
   WALRUS_CO_TRY(co_await admin::current_view(call, action_of(request.verb)));
   if (!restorer) co_return call.audited<std::string>(fail(ErrorCode::kRefused, "this node has no --bucket"));
   co_return call.audited(co_await io::completion<Result<std::string>>([&](auto done) {
     if (request.verb == protocol::Verb::kCheckpoint) {
       return checkpointer(std::chrono::milliseconds(request.get<protocol::CheckpointWait>().ms), std::move(done));
     }
-    restorer(std::string(request.topic), std::string(request.name), request.get<protocol::RestoreTime>().ms,
+    const admin::TopicChange change = api::change_from({}, protocol::parse_topic_configs(request.payload));
+    restorer({.topic = std::string(request.topic),
+              .new_name = std::string(request.name),
+              .at_ms = request.get<protocol::RestoreTime>().ms,
+              .names_checkpoint = protocol::names_checkpoint(request.payload),
+              .settings = change.configs.value_or(admin::ConfigChange()),
+              .defaults = defaults},
              std::move(done));
   }));
 }
@@ -166,7 +174,7 @@ void Router::submit_administrative(const protocol::Request& request, const std::
   auto serve = [this, &broker, call = std::move(call)](const protocol::Request& own) {
     if (own.verb == protocol::Verb::kScrub) return start_scrub(scrub_starter_, call);
     if (concerns_mirrors(own.verb)) return execute_mirror_request(call, own, mirror_sources_, broker.loop());
-    return call_bucket(restorer_, checkpointer_, call, own);
+    return call_bucket(restorer_, checkpointer_, call, own, broker.topic_defaults());
   };
   broker.flows().start(with_own_request(request, std::move(serve)), reply_with_json(sink, slot));
 }

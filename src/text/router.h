@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "admin/mirrors.h"
+#include "admin/topic_restore.h"
 #include "broker/shard_directory.h"
 #include "text/reply_sink.h"
 
@@ -27,8 +28,7 @@ using ApiSource = std::function<void(access::Caller client, std::string request,
                                      std::move_only_function<void(Result<std::string>)> done)>;
 
 /// Serves RESTORE. It is called on the shard's loop, and calls back there.
-using TopicRestorer = std::function<void(std::string topic, std::string new_name, std::int64_t at_ms,
-                                         std::move_only_function<void(Result<std::string>)> done)>;
+using TopicRestorer = std::function<void(admin::TopicRestore, std::move_only_function<void(Result<std::string>)> done)>;
 /// Serves CHECKPOINT. It is called on the shard's loop, and calls back there.
 using Checkpointer = std::function<void(io::Duration timeout, std::move_only_function<void(Result<std::string>)> done)>;
 

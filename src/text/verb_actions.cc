@@ -142,6 +142,11 @@ std::string change_of(const protocol::Request& request) {
   if (request.verb == Verb::kGrant || request.verb == Verb::kRevoke || request.verb == Verb::kMirror) {
     text.append(" ").append(request.payload);
   }
+  if (request.verb == Verb::kRestore) {
+    for (const auto& [name, value] : protocol::parse_topic_configs(request.payload)) {
+      text += fmt::format(" {}={}", name, value.value_or(""));
+    }
+  }
   if (request.verb == Verb::kSetUser) {
     std::string_view options = request.payload;
     for (auto word = protocol::take_word(options); !word.empty(); word = protocol::take_word(options)) {

@@ -66,7 +66,8 @@ class Slips(DirectoryCase):
         self.bucket.rename(away)
         self.assertIn("topic restore cancels it", self.try_cli(node, "topic", "delete", "t", "--yes").stderr)
         self.assertIn("walrus-cli topic restore t", self.try_cli(node, "put", "t", "late").stderr)
-        self.assertIn("is cancelled", self.cli(node, "topic", "restore", "t"))
+        self.assertIn("is still pending", self.try_cli(node, "topic", "restore", "t", "--at", self.before, "--as", "copy").stderr)
+        self.assertIn("is cancelled", self.cli(node, "topic", "restore", "t", "--at", self.before))
         put(node, "t", [20])
         away.rename(self.bucket)
         slowly(lambda: self.try_cli(node, "bucket", "checkpoint").returncode == 0, "the bucket is back")
@@ -89,7 +90,7 @@ class Slips(DirectoryCase):
         for words in (trim, ("topic", "delete", "t")):
             self.assertNotIn("cannot be undone", self.cli(node, *words, "--dry-run"))
             self.assertIn("cannot be undone", self.cli(node, *words, "--no-backup", "--dry-run"))
-        self.cli(node, *trim)
+        self.cli(node, *trim, "--yes")
         self.cli(node, "topic", "restore", "t", "--at", self.before)
         self.assertEqual(Client([node]).values("t"), list(range(20)))
 

@@ -106,7 +106,7 @@ void BucketSite::order(const std::string& request) {
 std::string BucketSite::restore_topic(const std::string& topic, std::int64_t at_ms, const std::string& as) {
   std::string reply;
   cluster.node(cluster.up().back())->backup().restore({topic, as, at_ms}, [&](const Result<std::string>& result) {
-    reply = result ? "OK" : result.error().message();
+    reply = !result ? result.error().message() : result->contains(" partial") ? "OK partial" : "OK";
   });
   cluster.world().run_until([&] { return !reply.empty(); }, 60s);
   return reply;

@@ -290,7 +290,8 @@ TEST(SimulatedBucket, APartitionWithoutItsNodeDoesNotHoldUpTheDeletionOfAnotherT
   site.fill("t", 5);
   site.order("DELETE t");
   ASSERT_FALSE(site.kept_checkpoints().back().complete);
-  EXPECT_THAT(site.restore_topic("t", 0), ::testing::Not(::testing::HasSubstr("partial")));
+  EXPECT_EQ(site.restore_topic("t", 0), "OK");
+  EXPECT_EQ(site.restore_topic("lone", site.now_ms(), "copy"), "OK partial");
   site.expect_numbered("t", 0, 5);
 }
 

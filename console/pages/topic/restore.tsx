@@ -6,15 +6,15 @@ import { Action, Dialog, Field, useFields } from "../../ui/action";
 import { usePosition } from "../../ui/position";
 import { TopicLink } from "../shared";
 
-function Outcome({ topic, restored: { checkpoint, partial, beyond_retention } }: { topic: string; restored: Restored }) {
-  if (checkpoint === null) return <p>The deletion of <TopicLink name={topic} /> had not finished, and is cancelled. No record was deleted.</p>;
+function Outcome({ topic, restored: { checkpoint, partial, prepended, warnings } }: { topic: string; restored: Restored }) {
+  const link = <TopicLink name={topic} />;
   return (
     <>
-      <p><TopicLink name={topic} /> is restored as of {checkpoint}.</p>
+      {checkpoint === null && <p>The deletion of {link} had not finished, and is cancelled. No record was deleted.</p>}
+      {prepended !== null && <p>{prepended} records are back at the start of {link}, which keeps all its later ones.</p>}
+      {checkpoint !== null && prepended === null && <p>{link} is restored as of {checkpoint}.</p>}
       {partial && <p className="warning">That checkpoint is partial, so records may be missing.</p>}
-      {beyond_retention && (
-        <p className="warning">Its retention is likely to delete the oldest restored records again. To keep them, raise it and restore once more.</p>
-      )}
+      {warnings.map((text) => <p key={text} className="warning">{text.charAt(0).toUpperCase() + text.slice(1)}</p>)}
     </>
   );
 }

@@ -19,6 +19,7 @@ bool includes(const Catalog& catalog, Timeline timeline, const CheckpointName& c
 struct Choice {
   std::int64_t at_ms = INT64_MAX;
   Timeline timeline = 0;  ///< 0: the one that continues all others
+  bool is_name = false;   ///< `at_ms` is the name of a checkpoint, and no other one will do
 };
 /// The checkpoints that are named `at_ms`, at most one of each timeline.
 std::vector<CheckpointName> checkpoints_named(const Catalog& catalog, const Choice& choice);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "backup/format/upload_index.h"
@@ -53,6 +54,23 @@ io::Flow<Result<std::optional<ChosenCheckpoint>>> read_begun_at(object_store::Bu
   co_return std::nullopt;
 }
 
+std::string missing_name_text(const Catalog& catalog, const Choice& choice) {
+  std::int64_t before = INT64_MIN;
+  std::int64_t after = INT64_MAX;
+  for (const auto& [timeline, listing] : catalog) {
+    if (choice.timeline != 0 && timeline != choice.timeline) continue;
+    for (const CheckpointName& name : listing.checkpoints) {
+      if (name.time_ms < choice.at_ms) before = std::max(before, name.time_ms);
+      if (name.time_ms > choice.at_ms) after = std::min(after, name.time_ms);
+    }
+  }
+  return fmt::format(
+      "no checkpoint is named {}. Before it is {}, and after it {}. If you mean a time and not a name, leave out the "
+      "milliseconds",
+      time_text(choice.at_ms), before == INT64_MIN ? "none" : time_text(before),
+      after == INT64_MAX ? "none" : time_text(after));
+}
+
 }  // namespace
 
 io::Flow<Result<ChosenCheckpoint>> read_chosen_checkpoint(object_store::Bucket& bucket, const Catalog& catalog,
@@ -60,6 +78,7 @@ io::Flow<Result<ChosenCheckpoint>> read_chosen_checkpoint(object_store::Bucket& 
   if (!checkpoints_named(catalog, choice).empty()) co_return co_await read_named(bucket, catalog, choice);
   WALRUS_CO_ASSIGN(auto begun_then, co_await read_begun_at(bucket, catalog, choice));
   if (begun_then) co_return *std::move(begun_then);
+  if (choice.is_name) co_return fail(ErrorCode::kNotFound, missing_name_text(catalog, choice));
   WALRUS_CO_ASSIGN(const CheckpointName name, choose_checkpoint(catalog, choice));
   WALRUS_CO_ASSIGN(ChosenCheckpoint last, co_await read_one(bucket, name));
   // A checkpoint has the trims and deletions that happened while it was taken.

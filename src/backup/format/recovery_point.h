@@ -12,7 +12,7 @@ struct ChosenCheckpoint {
 };
 
 /// The checkpoint that has `choice.at_ms` as its name or recovery point; else the last one that had finished by then.
-/// Fails if a damaged one may be meant.
+/// Fails if a damaged one may be meant, or if `choice.is_name` and none has that name.
 io::Flow<Result<ChosenCheckpoint>> read_chosen_checkpoint(object_store::Bucket& bucket, const Catalog& catalog,
                                                           Choice choice);
 

@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "metadata/state/partitions/resolved_settings.h"
 #include "metadata/state/transactions/transactions.h"
 
 namespace walrus::backup {
@@ -106,9 +107,10 @@ Snapshot only_topic(Snapshot all, const std::string& name) {
 
 bool needs_later_checkpoint(const Snapshot& content, const metadata::View& view, const metadata::TopicInfo& topic) {
   for (std::uint32_t index = 0; index < topic.partitions; ++index) {
-    const metadata::SegmentInfo& front = view.find_partition(topic, index)->segments.front();
+    const metadata::PartitionPtr partition = view.find_partition(topic, index);
+    const metadata::SegmentInfo& front = partition->segments.front();
     if (std::cmp_greater_equal(index, content.topics_size())) {
-      if (front.base > Offset()) return true;
+      if (partition->start() > Offset()) return true;
       continue;
     }
     const Snapshot::Topic& then = content.topics(static_cast<int>(index));
@@ -170,10 +172,12 @@ Status keep_trimmed(Snapshot& content, const metadata::View& view) {
   return any ? Status() : needs_new_name("nothing was trimmed since the checkpoint");
 }
 
-bool is_beyond_retention(const Snapshot& content, const metadata::View& view, bool in_place, std::int64_t now_ms) {
-  return std::ranges::any_of(content.topics(), [&](const Snapshot::Topic& then) {
+std::set<std::string> exceeded_limits(const Snapshot& content, const metadata::View& view, bool in_place,
+                                      std::int64_t now_ms) {
+  std::set<std::string> names;
+  for (const Snapshot::Topic& then : content.topics()) {
     const auto oldest = std::ranges::find_if(then.segments(), [](const auto& one) { return one.end() > one.base(); });
-    if (oldest == then.segments().end()) return false;
+    if (oldest == then.segments().end()) continue;
     std::uint64_t later_bytes = 0;
     for (auto later = std::next(oldest); later != then.segments().end(); ++later) later_bytes += later->bytes();
     std::uint64_t end = then.restored_end();
@@ -187,10 +191,32 @@ bool is_beyond_retention(const Snapshot& content, const metadata::View& view, bo
     }
     const bool is_too_old =
         oldest->latest_ms() > 0 && std::cmp_greater(now_ms - oldest->latest_ms(), limits.retention_ms);
-    return (limits.retention_ms != 0 && is_too_old) ||
-           (limits.retention_bytes != 0 && later_bytes >= limits.retention_bytes) ||
-           (limits.retention_records != 0 && end - oldest->end() >= limits.retention_records);
-  });
+    if (limits.retention_ms != 0 && is_too_old) names.emplace("retention.ms");
+    if (limits.retention_bytes != 0 && later_bytes >= limits.retention_bytes) names.emplace("retention.bytes");
+    if (limits.retention_records != 0 && end - oldest->end() >= limits.retention_records) {
+      names.emplace(metadata::kRetentionRecordsConfig);
+    }
+  }
+  return names;
+}
+
+std::uint64_t count_offsets(const Snapshot& content, const Snapshot& after) {
+  std::uint64_t count = 0;
+  for (int i = 0; i < content.topics_size(); ++i) {
+    const Snapshot::Topic& partition = content.topics(i);
+    const std::uint64_t from =
+        std::max(partition.first_kept(), i < after.topics_size() ? after.topics(i).restored_end() : 0);
+    count += std::max(partition.restored_end(), from) - from;
+  }
+  return count;
+}
+
+bool keeps_records_of(const Snapshot& later, const Snapshot& earlier) {
+  for (int i = 0; i < std::min(earlier.topics_size(), later.topics_size()); ++i) {
+    if (later.topics(i).first_kept() > earlier.topics(i).first_kept()) return false;
+    if (later.topics(i).cleaning().clean_end() > earlier.topics(i).cleaning().clean_end()) return false;
+  }
+  return true;
 }
 
 }  // namespace walrus::backup

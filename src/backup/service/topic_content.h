@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 
 #include "base/result.h"
@@ -25,8 +26,14 @@ void continue_with(metadata::Snapshot& content, const metadata::Snapshot& later)
 /// Keeps only the segments that come before those of the view. kRefused if they cannot be put there.
 Status keep_trimmed(metadata::Snapshot& content, const metadata::View& view);
 
-/// Whether the oldest records of `content` seem to be beyond their topic's retention, by their sizes and timestamps.
-bool is_beyond_retention(const metadata::Snapshot& content, const metadata::View& view, bool in_place,
-                         std::int64_t now_ms);
+/// The names of the retention settings that the oldest records of `content` seem to exceed, by their sizes and
+/// timestamps.
+std::set<std::string> exceeded_limits(const metadata::Snapshot& content, const metadata::View& view, bool in_place,
+                                      std::int64_t now_ms);
+
+/// How many offsets `content` has, without those before the end of `after`.
+std::uint64_t count_offsets(const metadata::Snapshot& content, const metadata::Snapshot& after = {});
+/// Neither a trim nor compaction has removed records between the two.
+bool keeps_records_of(const metadata::Snapshot& later, const metadata::Snapshot& earlier);
 
 }  // namespace walrus::backup

@@ -15,6 +15,7 @@
 #include "backup/format/restored_state.h"
 #include "backup/format/upload_index.h"
 #include "backup/service/checkpoint_plan.h"
+#include "backup/service/restore_advice.h"
 #include "backup/service/topic_content.h"
 #include "base/limits.h"
 #include "metadata/state/mirrors/mirrors.h"
@@ -23,6 +24,9 @@ namespace walrus::backup {
 namespace {
 
 using metadata::Snapshot;
+
+/// How many checkpoints beside the chosen one are downloaded, to tell of records that it lacks.
+constexpr std::size_t kMaxNeighbours = 4;
 
 io::Flow<Status> propose_in_pieces(const Context& context, std::string bytes) {
   constexpr std::size_t kPieceBytes = limits::kMaxCommandBytes / 2;
@@ -61,7 +65,8 @@ io::Flow<Result<Found>> read_topic(const Context& context, CheckpointName name, 
 
 io::Flow<Result<Found>> find_at(const Context& context, const Catalog& catalog, const TopicRestore& request) {
   WALRUS_CO_ASSIGN(const ChosenCheckpoint chosen,
-                   co_await read_chosen_checkpoint(context.bucket, catalog, {.at_ms = request.at_ms}));
+                   co_await read_chosen_checkpoint(context.bucket, catalog,
+                                                   {.at_ms = request.at_ms, .is_name = request.names_checkpoint}));
   co_return topic_in(context, chosen.content, chosen.name.version, request.topic);
 }
 
@@ -97,9 +102,58 @@ io::Flow<Result<Found>> close_gap(const Context& context, std::span<const Checkp
   co_return found;
 }
 
-Status check_restorable(const metadata::View& view, const metadata::TopicInfo& topic) {
-  if (topic.deleted_at != 0)
-    return fail(ErrorCode::kRefused, "it is being deleted: first cancel that, by a restore without --at");
+bool has_settings(const TopicRestore& request) {
+  return !request.settings.set.empty() || !request.settings.unset.empty();
+}
+
+/// A time selects the checkpoint before it. What was written between that one and a slip is in a `later` one.
+io::Flow<std::string> tell_of_newer(const Context& context, std::span<const CheckpointName> later,
+                                    const RestoreAdvice& advice, const Snapshot& chosen) {
+  std::string text;
+  Snapshot best = chosen;
+  for (const CheckpointName& name : later | std::views::take(kMaxNeighbours)) {
+    Result<Found> next = co_await read_topic(context, name, advice.request.topic);
+    if (!next || next->content.topics().empty()) continue;
+    if (!best.topics().empty() && next->content.topics(0).id() != best.topics(0).id()) break;
+    if (!text.empty() && !keeps_records_of(next->content, best)) break;
+    const std::uint64_t newer = count_offsets(next->content, chosen);
+    if (newer <= count_offsets(best, chosen)) continue;
+    best = std::move(next->content);
+    const std::string time = time_text(name.time_ms);
+    text = fmt::format(
+        "\n{} records were written after that checkpoint, and are in the one of {}. For a copy with them: {}", newer,
+        time, advice.copy_command(best, time));
+  }
+  co_return text;
+}
+
+/// A topic may have lost its records to a slip before it was deleted. They are then in an `earlier` checkpoint.
+io::Flow<std::string> tell_of_older(const Context& context, std::span<const CheckpointName> earlier,
+                                    const RestoreAdvice& advice, const Snapshot& chosen) {
+  std::string text;
+  const Snapshot::Topic& topic = chosen.topics(0);
+  const std::uint64_t restored = count_offsets(chosen);
+  std::uint64_t most = restored;
+  if (restored > 0 && topic.options_version() <= topic.id()) co_return text;
+  for (const CheckpointName& name : earlier | std::views::reverse | std::views::take(kMaxNeighbours)) {
+    const Result<Found> one = co_await read_topic(context, name, advice.request.topic);
+    if (!one || one->content.topics().empty() || one->content.topics(0).id() != topic.id()) break;
+    if (count_offsets(one->content) <= most) continue;
+    most = count_offsets(one->content);
+    const std::string time = time_text(name.time_ms);
+    text = fmt::format(
+        "\nthe topic had {} records when it was deleted, but {} at the checkpoint of {}. For a copy with those: {}",
+        restored, most, time, advice.copy_command(one->content, time));
+  }
+  co_return text;
+}
+
+Status check_restorable(const metadata::View& view, const metadata::TopicInfo& topic, const TopicRestore& request) {
+  if (has_settings(request)) {
+    return fail(ErrorCode::kRefused,
+                "the topic exists, and a restore gives settings only to one that it creates: change them with "
+                "walrus-cli topic alter, or restore it under another name");
+  }
   const metadata::MirrorPtr mirror = metadata::find_mirror(view, topic.mirror);
   if (!mirror || mirror->config.keeps_deleted()) return {};
   return fail(ErrorCode::kRefused, fmt::format("mirror {} would delete the records again, as its source has: restore "
@@ -107,24 +161,33 @@ Status check_restorable(const metadata::View& view, const metadata::TopicInfo& t
                                                topic.mirror));
 }
 
-io::Flow<Result<std::string>> cancel_deletion(const Context& context, metadata::TopicPtr topic) {
+io::Flow<Result<std::string>> cancel_deletion(const Context& context, metadata::TopicPtr topic,
+                                              const TopicRestore& request) {
   metadata::Command command;
   command.mutable_delete_topic()->set_topic_id(topic->id.value());
   command.mutable_delete_topic()->set_cancel(true);
   const auto cancelled = co_await metadata::await_proposal(context.metadata, std::move(command));
-  if (cancelled) co_return "cancelled";
+  if (cancelled && request.at_ms == 0 && !has_settings(request)) co_return "cancelled";
+  if (cancelled) {
+    co_return "cancelled\nonly the deletion was cancelled: no checkpoint was read, and no setting has changed. To bring back trimmed records too, repeat the restore";
+  }
   if (cancelled.error().code != ErrorCode::kTopicNotFound) co_return fail(cancelled.error());
   co_return fail(ErrorCode::kConflict, "its deletion has finished just now: try again");
 }
 
-}  // namespace
+/// How many offsets come back in front of the topic's own.
+std::uint64_t count_prepended(const Snapshot& content, const metadata::View& view) {
+  std::uint64_t count = 0;
+  for (const Snapshot::Topic& then : content.topics()) {
+    const std::uint64_t start = view.find_partition(PartitionId(then.id()))->start().value();
+    count += start - std::min(start, then.first_kept());
+  }
+  return count;
+}
 
-io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore request) {
-  WALRUS_CO_TRY(co_await context.barrier());
-  const metadata::ViewPtr view = context.metadata.view();
-  const metadata::TopicPtr existing = request.new_name.empty() ? view->find_topic(request.topic) : nullptr;
-  if (existing && existing->deleted_at != 0 && request.at_ms == 0)
-    co_return co_await cancel_deletion(context, existing);
+/// `existing` is the topic that is restored in place, or null.
+io::Flow<Result<std::string>> restore_from_checkpoint(const Context& context, metadata::ViewPtr view,
+                                                      metadata::TopicPtr existing, const TopicRestore& request) {
   const metadata::BackupState& state = view->backup().state;
   if (state.location() != context.options.location) {
     co_return fail(ErrorCode::kRefused, "the cluster does not use this node's bucket");
@@ -136,32 +199,57 @@ io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore
                                                                             view->find_topic(request.topic))
                                                              : find_at(context, catalog, request)));
   const auto chosen = std::ranges::find(names, found.checkpoint, &CheckpointName::version);
-  const CheckpointName name = *chosen;
-  const std::string time = time_text(name.time_ms);
+  const std::span<const CheckpointName> later(chosen + 1, names.end());
+  const std::string time = time_text(chosen->time_ms);
+
+  const RestoreAdvice advice{.view = *view, .request = request, .now_ms = context.loop.wall_ms()};
+  std::string others;
+  if (existing) {
+    WALRUS_CO_TRY(check_restorable(*view, *existing, request));
+    WALRUS_CO_ASSIGN(found, co_await close_gap(context, later, view, existing, std::move(found)));
+  } else if (request.at_ms == 0) {
+    others = co_await tell_of_older(context, std::span(names.begin(), chosen), advice, found.content);
+  } else if (!request.names_checkpoint) {
+    others = co_await tell_of_newer(context, later, advice, found.content);
+  }
+  if (found.content.topics().empty()) {
+    co_return fail(ErrorCode::kNotFound, fmt::format("the checkpoint of {} has no topic {}{}", time, request.topic,
+                                                     others.empty() ? "" : "; " + others.substr(1)));
+  }
 
   metadata::RestoredTopic topic;
-  topic.set_timeline(name.timeline);
-  topic.set_checkpoint(name.version);
+  topic.set_timeline(chosen->timeline);
+  topic.set_checkpoint(chosen->version);
   topic.set_name(request.new_name.empty() ? request.topic : request.new_name);
   topic.set_in_place(existing != nullptr);
-  if (existing) {
-    WALRUS_CO_TRY(check_restorable(*view, *existing));
-    WALRUS_CO_ASSIGN(found,
-                     co_await close_gap(context, std::span(chosen + 1, names.end()), view, existing, std::move(found)));
-  }
-  *topic.mutable_content() = std::move(found.content);
-  if (topic.content().topics().empty()) {
-    co_return fail(ErrorCode::kNotFound, fmt::format("the checkpoint of {} has no topic {}", time, request.topic));
-  }
-  if (existing) WALRUS_CO_TRY(keep_trimmed(*topic.mutable_content(), *view));
-  if (const auto uploads = uploads_in(topic.content()); !uploads.empty()) {
+  Snapshot& content = *topic.mutable_content() = std::move(found.content);
+  WALRUS_CO_TRY(existing ? keep_trimmed(content, *view) : change_settings(content, *view, request));
+  if (const auto uploads = uploads_in(content); !uploads.empty()) {
     // The sweep of a full bucket may have deleted the topic's objects.
     const auto index = co_await download_index(context.bucket, *uploads.front());
     if (!index) co_return fail(index.error().code, "the topic's records cannot be read: " + index.error().message());
   }
   WALRUS_CO_TRY(co_await propose_in_pieces(context, topic.SerializeAsString()));
-  const bool is_due = is_beyond_retention(topic.content(), *view, topic.in_place(), context.loop.wall_ms());
-  co_return time + (found.is_partial ? " partial" : "") + (is_due ? " beyond-retention" : "");
+  std::string reply = time;
+  if (existing) reply += fmt::format(" prepended={}", count_prepended(content, *view));
+  if (!existing && found.is_partial) reply += " partial";
+  if (!exceeded_limits(content, *view, topic.in_place(), advice.now_ms).empty()) reply += " beyond-retention";
+  co_return reply + advice.loss_warning(content, time, topic.in_place()) + others;
+}
+
+}  // namespace
+
+io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore request) {
+  WALRUS_CO_TRY(co_await context.barrier());
+  const metadata::ViewPtr view = context.metadata.view();
+  const metadata::TopicPtr named = view->find_topic(request.topic);
+  const metadata::TopicPtr existing = request.new_name.empty() ? named : nullptr;
+  if (existing && existing->deleted_at != 0) co_return co_await cancel_deletion(context, existing, request);
+  Result<std::string> reply = co_await restore_from_checkpoint(context, view, existing, request);
+  if (reply || !named || named->deleted_at == 0) co_return reply;
+  co_return fail(reply.error().code,
+                 fmt::format("{}. The deletion of {} is still pending. To cancel it: {}", reply.error().message(),
+                             request.topic, topic_command("restore", request.topic)));
 }
 
 }  // namespace walrus::backup

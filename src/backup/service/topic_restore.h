@@ -7,15 +7,12 @@
 
 #include <string>
 
+#include "admin/topic_restore.h"
 #include "backup/service/context.h"
 
 namespace walrus::backup {
 
-struct TopicRestore {
-  std::string topic;
-  std::string new_name;    ///< empty: the topic keeps its name
-  std::int64_t at_ms = 0;  ///< 0: the last deleted topic of that name, from its newest checkpoint
-};
+using admin::TopicRestore;
 
 /// Gives the reply to RESTORE (docs/reference/text-protocol.md).
 io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore request);

@@ -16,6 +16,7 @@
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
 #include "metadata/state/partitions/topic_settings.h"
+#include "protocol/restore_words.h"
 #include "protocol/topic_name.h"
 #include "protocol/typed_position.h"
 
@@ -155,15 +156,20 @@ Handled delete_topic(Exchange& exchange) {
 Handled restore_topic(Exchange& exchange) {
   const std::string new_name = exchange.parameters.text("as").value_or("");
   if (!new_name.empty() && !protocol::valid_topic_name(new_name)) co_return fail(ErrorCode::kInvalidTopicName);
-  std::int64_t at_ms = 0;
+  const admin::TopicChange change = api::change_from({}, exchange.parameters.configs());
+  admin::TopicRestore request{.topic = exchange.topic,
+                              .new_name = new_name,
+                              .settings = change.configs.value_or(admin::ConfigChange()),
+                              .defaults = exchange.context.topic_defaults};
   if (const auto at = exchange.parameters.text("at")) {
-    WALRUS_CO_ASSIGN(at_ms, protocol::parse_typed_time(*at));
+    WALRUS_CO_ASSIGN(request.at_ms, protocol::parse_typed_time(*at));
+    request.names_checkpoint = protocol::is_checkpoint_name(*at);
   }
   const admin::Call call = exchange.call();
   WALRUS_CO_TRY(co_await admin::current_view(call, access::Action::kAlterCluster));
   if (!exchange.context.restore) co_return fail(ErrorCode::kRefused, "this node has no --bucket");
   AuditAtEnd audit(call);
-  const Result<std::string> reply = co_await exchange.context.restore(exchange.topic, new_name, at_ms);
+  const Result<std::string> reply = co_await exchange.context.restore(std::move(request));
   audit.set_outcome(reply ? Status() : fail(reply.error()));
   WALRUS_CO_TRY(reply);
   co_return json_response(api::restored_json(*reply));

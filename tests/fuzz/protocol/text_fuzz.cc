@@ -145,6 +145,7 @@ std::string write_out(const protocol::Request& request) {
     case protocol::Verb::kRecover:
       return std::string(request.topic) + " lose-data";
     case protocol::Verb::kRestore:
+      if (!request.payload.empty()) return "RESTORE " + topic + " " + std::string(request.payload);
       return "RESTORE " + topic +
              (request.get<protocol::RestoreTime>().ms == 0
                   ? ""

@@ -1,0 +1,117 @@
+"""A restore gives what was asked for, or names a command that does (docs/operating/backup.md)."""
+
+import json
+import shlex
+import subprocess
+import time
+
+from bucket_case import DirectoryCase, kcat, put, slowly
+from nodes import Client
+
+
+class Restores(DirectoryCase):
+    def setUp(self):
+        super().setUp()
+        self.server = self.start("--bucket", self.bucket, "--monitor-check-ms", "100")
+        self.do("topic", "create", "t", "-p", "1", "segment_entries=5")
+
+    def do(self, *words):
+        return self.cli(self.server, *words)
+
+    def checkpoint(self):
+        return self.do("bucket", "checkpoint").split()[-1]
+
+    def restore(self, *words, code=0):
+        done = self.try_cli(self.server, "topic", "restore", *words)
+        self.assertEqual(done.returncode, code, done.stderr)
+        return done
+
+    def state(self, topic="t"):
+        return json.loads(self.do("topic", "describe", topic, "--json"))
+
+    def follow(self, advice):
+        """Runs the command at the end of the advice, which must need no further one. Gives the topic that it has made."""
+        words = shlex.split(advice.rsplit("walrus-cli topic restore ", 1)[1])
+        self.assertEqual(self.restore(*words).stderr, "")
+        return words[words.index("--as") + 1]
+
+    def settings(self, topic):
+        return {each["name"]: each["value"] for each in self.state(topic)["settings"]}
+
+    def put_keyed(self, numbers):
+        subprocess.run(["kcat", "-b", f"127.0.0.1:{self.server.kafka_port}", "-t", "t", "-P", "-K:", "-X", "batch.num.messages=5"],
+                       input="".join(f"key:{number}\n" for number in numbers), text=True, check=True, timeout=60)
+
+    def test_a_mistaken_compaction_is_undone_from_a_time_before_it(self):
+        self.put_keyed(range(10))
+        self.checkpoint()
+        self.put_keyed(range(10, 20))
+        before = str(int(time.time() * 1000))
+        self.do("topic", "alter", "t", "cleanup.policy=compact")
+        slowly(lambda: len(kcat(self.server, "t")) < 20, "the compaction")
+        self.checkpoint()
+        advice = self.restore("t", "--at", before, "--as", "x").stderr
+        self.assertIn("10 records were written after that checkpoint", advice)
+        copy = self.follow(advice)
+        self.assertEqual(self.settings(copy)["cleanup.policy"], "delete")
+        self.assertEqual(kcat(self.server, copy), [str(number) for number in range(20)])
+
+        forced = advice.split("--at ")[1].split()[0]
+        advice = self.restore("t", "--at", forced, "--as", "y").stderr
+        self.assertIn("y is compacted", advice)
+        self.assertEqual(self.settings(self.follow(advice))["cleanup.policy"], "delete")
+
+    def test_a_retention_and_then_a_deletion_are_undone(self):
+        put(self.server, "t", range(20))
+        self.do("topic", "alter", "t", "retention.ms=1")
+        slowly(lambda: self.state()["start_offset"] == 20, "the retention")
+        self.do("topic", "delete", "t", "--yes")
+        advice = self.restore("t").stderr
+        self.assertIn("had 0 records when it was deleted, but 20", advice)
+        copy = self.follow(advice)
+        self.assertEqual(self.settings(copy)["retention.ms"], "-1")
+        self.assertEqual(Client([self.server]).values(copy), list(range(20)))
+
+        advice = self.restore("t", "--at", advice.split("--at ")[1].split()[0], "--as", "x").stderr
+        self.assertIn("delete the oldest restored records again", advice)
+        self.assertEqual(Client([self.server]).values(self.follow(advice)), list(range(20)))
+
+    def test_settings_are_checked_and_reach_every_partition(self):
+        self.do("topic", "alter", "t", "-p", "3", "retention.bytes=1GiB")
+        at = ("--at", self.checkpoint())
+        self.assertIn("cleanup.policy", self.restore("t", *at, "--as", "x", "cleanup.policy=never", code=1).stderr)
+        self.assertIn("keeps the partitions", self.restore("t", *at, "--as", "x", "partitions=5", code=2).stderr)
+        self.assertIn("the topic exists", self.restore("t", *at, "retention.ms=-1", code=1).stderr)
+        self.restore("t", *at, "--as", "x", "retention_ms=2d", "retention.bytes=")
+        self.again(self.server, "--bucket", self.bucket)
+        settings = self.settings("x")
+        self.assertEqual((settings["retention.ms"], settings["retention.bytes"], settings["walrus.segment.records"]), ("172800000", "-1", "5"))
+
+    def test_a_missing_checkpoint_is_not_replaced_by_another(self):
+        first = self.checkpoint()
+        files = set(self.bucket.glob("*/checkpoints/*"))
+        second = self.checkpoint()
+        for file in set(self.bucket.glob("*/checkpoints/*")) - files:
+            file.unlink()
+        neighbours = f"no checkpoint is named {second}. Before it is {first}, and after it {self.checkpoint()}"
+        self.assertIn(neighbours, self.restore("t", "--at", second, "--as", "x", code=1).stderr)
+        self.lose(self.server)
+        self.assertIn(neighbours, self.refusal("--restore-from", self.bucket, "--drill", "--at", second))
+
+    def test_trimmed_records_come_back_for_a_cursor_that_nobody_has_used(self):
+        before, client = self.checkpoint(), Client([self.server])
+        self.do("topic", "create", "used", "segment_entries=5")
+        self.do("topic", "create", "open")  # its leader stays, and has the cursor in its memory
+        for topic in ("t", "used", "open"):
+            put(self.server, topic, range(20))
+        self.assertEqual(self.do("get", "used").split(), ["0"])
+        slowly(lambda: self.state("used")["committed_cursor"] == 1, "the cursor is stored")
+        self.checkpoint()
+        for topic in ("t", "used", "open"):
+            self.do("topic", "trim", topic, "--before", "17", "--yes")
+            time.sleep(0.3)  # the leader stores the cursor that the trim has moved
+            self.assertEqual(self.restore(topic, "--at", before).stdout, f"restored 17 records at the start of {topic}, which keeps all its later ones\n")
+            self.assertEqual(client.values(topic), list(range(20)))
+        slowly(lambda: self.state()["committed_cursor"] == 0, "the cursor goes back")
+        self.assertNotIn("_shared", self.do("topic", "delete", "t", "--dry-run"))
+        self.assertEqual([self.do("get", topic).split() for topic in ("t", "used", "open")], [["0"], ["17"], ["0"]])
