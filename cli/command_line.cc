@@ -147,9 +147,7 @@ std::variant<CommandLine, int> parse_words(std::span<const char* const> typed, c
       ->check(CLI::IsMember({"bash", "zsh", "man"}));
   unmark_values(app);
   try {
-    std::vector<std::string> words = with_help_as_flag(app, marked_words(typed));
-    std::ranges::reverse(words);  // CLI11 takes the arguments in reverse order
-    app.parse(std::move(words));
+    parse_naming_hidden_options(app, with_help_as_flag(app, marked_words(typed)));
   } catch (const CLI::ParseError& error) {
     return error.get_exit_code() == 0 ? app.exit(error) : value_of(report(ExitStatus::kUsage, usage_error(app, error)));
   }

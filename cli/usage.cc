@@ -29,6 +29,13 @@ std::string unknown_command(const CLI::App& parent, const std::string& path,
   return fmt::format("'{}' is no command; {} has: {}", word, path, fmt::join(names, ", "));
 }
 
+void find_hidden_options(CLI::App& command, std::vector<CLI::Option*>& found) {
+  for (CLI::Option* option : command.get_options([](CLI::Option* one) { return one->get_group().empty(); })) {
+    found.push_back(option);
+  }
+  for (CLI::App* sub : command.get_subcommands([](CLI::App*) { return true; })) find_hidden_options(*sub, found);
+}
+
 /// Leaves out what is hidden, and CLI11's notes on types and on which options exclude others.
 class PlainFormatter final : public CLI::Formatter {
  public:
@@ -77,6 +84,24 @@ std::vector<std::string> with_help_as_flag(const CLI::App& app, std::vector<std:
     if (!named.empty()) command = named.front();
   }
   return words;
+}
+
+void parse_naming_hidden_options(CLI::App& app, std::vector<std::string> words) {
+  // CLI11 hides an option by its empty group, and then has no name for it.
+  std::vector<CLI::Option*> hidden;
+  find_hidden_options(app, hidden);
+  const auto set_group = [&hidden](const char* group) {
+    for (CLI::Option* option : hidden) option->group(group);
+  };
+  std::ranges::reverse(words);  // CLI11 takes the arguments in reverse order
+  set_group("Older forms");
+  try {
+    app.parse(std::move(words));
+  } catch (const CLI::ParseError&) {
+    set_group("");
+    throw;
+  }
+  set_group("");
 }
 
 std::string usage_error(const CLI::App& app, const CLI::ParseError& error) {

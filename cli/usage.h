@@ -3,9 +3,9 @@
 
 #include <CLI/CLI.hpp>
 
+#include <memory>
 #include <string>
 #include <vector>
-#include <memory>
 
 namespace walrus::cli {
 
@@ -15,5 +15,8 @@ std::shared_ptr<CLI::FormatterBase> help_formatter();
 std::vector<std::string> with_help_as_flag(const CLI::App& app, std::vector<std::string> words);
 /// What is wrong, and where to read on.
 std::string usage_error(const CLI::App& app, const CLI::ParseError& error);
+
+/// As app.parse(), but its errors also name hidden options. `words` are in the order in which they were typed.
+void parse_naming_hidden_options(CLI::App& app, std::vector<std::string> words);
 
 }  // namespace walrus::cli
