@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/standard_streams.h"
+#include "base/text_encoding.h"
 
 namespace walrus::cli {
 namespace {
@@ -84,6 +85,14 @@ std::string unknown_outcome(RequestKind kind, std::string_view topic) {
       break;
   }
   return "The request may or may not have been carried out.";
+}
+
+/// The bytes of the first character; 0 if it is a control character, or not UTF-8.
+std::size_t printable_length(std::string_view bytes) {
+  const auto first = static_cast<unsigned char>(bytes.front());
+  if (first < 0x80) return (first >= 0x20 && first != 0x7f) || first == '\n' || first == '\t' ? 1 : 0;
+  const std::string_view character = bytes.substr(0, first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4);
+  return is_utf8(character) && character >= "\u00a0" ? character.size() : 0;
 }
 
 }  // namespace
@@ -174,13 +183,11 @@ bool should_retry_stdin() { return should_retry_io(STDIN_FILENO, POLLIN); }
 std::string printable(std::string_view bytes) {
   std::string shown;
   shown.reserve(bytes.size());
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    if ((byte < 0x20 && c != '\n' && c != '\t') || byte == 0x7f) {
-      shown += fmt::format("\\x{:02x}", byte);
-    } else {
-      shown += c;
-    }
+  while (!bytes.empty()) {
+    const std::size_t length = printable_length(bytes);
+    shown += bytes.substr(0, length);
+    if (length == 0) shown += fmt::format("\\x{:02x}", static_cast<unsigned char>(bytes.front()));
+    bytes.remove_prefix(std::max<std::size_t>(length, 1));
   }
   return shown;
 }

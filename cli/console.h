@@ -38,7 +38,8 @@ bool should_retry_stdout();
 /// Whether a failed read from stdin should be tried again. Waits while a non-blocking stdin is empty.
 bool should_retry_stdin();
 
-/// `bytes` with control characters as \xNN, except newline and tab, so that stored records cannot control the terminal.
+/// `bytes` with control characters, except newline and tab, and with all that is not UTF-8 as \xNN, so that stored
+/// records cannot control the terminal.
 std::string printable(std::string_view bytes);
 
 }  // namespace walrus::cli
