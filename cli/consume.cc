@@ -59,10 +59,11 @@ class Consumer {
   /// Consumes records from the topic's partitions in turn, and writes them to stdout.
   void take() {
     if (partitions_ == 0) {
-      const auto counted = count_partitions(connection_, options_.topic);
-      if (!counted && counted.error().kind == client::ErrorKind::kServer) return refused(counted.error(), 0);
-      if (!counted) return lose_connection(counted.error(), 0);
-      partitions_ = *counted;
+      const auto described = description_of(connection_, options_.topic);
+      if (!described && described.error().kind == client::ErrorKind::kServer) return refused(described.error(), 0);
+      if (!described) return lose_connection(described.error(), 0);
+      partitions_ = client::partitions_in(*described);
+      if (options_.summary == Progress::Style::kPlain) note_held_back(connection_, options_.topic, *described);
     }
     const std::uint64_t requested = std::min<std::uint64_t>(window_, wanted_ - taken_);
     const std::string partition = client::partition_name(options_.topic, partition_);

@@ -52,6 +52,7 @@ Result<ImportedRecord> parse_exported_line(std::string_view line) {
   if (!json["topic"].is_null() && !json["topic"].is_string()) return wrong_line("topic is not a string");
   if (json["topic"].is_string()) record.topic = json["topic"];
   if (json["partition_count"].is_number_unsigned()) record.partition_count = json["partition_count"];
+  record.was_read = json.contains("offset");
   record.of_unknown_transaction = json["transaction"] == "unknown";
   for (const char* name : {"topic", "topic_id", "partition_count", "offset", "transaction", "value_bytes", "attempt",
                            "key_decoded", "value_decoded"}) {

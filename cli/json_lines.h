@@ -19,6 +19,7 @@ inline constexpr std::size_t kMaxJsonLineBytes = 7 * limits::kMaxRecordBytes;  /
 struct ImportedRecord : record_json::Record {
   std::string topic = {};               ///< may be empty
   std::uint64_t partition_count = 0;    ///< of that topic; 0: not known
+  bool was_read = false;                ///< it has an offset, so a program has written the line
   bool of_unknown_transaction = false;  ///< the record's transaction may have been aborted
   std::string unknown_member = {};      ///< the first member that means nothing
 };

@@ -24,12 +24,18 @@ client::Result<std::string> ask(client::Connection& connection, const std::strin
   return std::string(reply->payload);
 }
 
-client::Result<std::uint32_t> count_partitions(client::Connection& connection, const std::string& topic) {
-  const auto description = ask(connection, "DESCRIBE " + topic);
-  if (description) return client::partitions_in(*description);
+client::Result<std::string> description_of(client::Connection& connection, const std::string& topic) {
+  auto description = ask(connection, "DESCRIBE " + topic);
+  if (description) return description;
   const client::Error& error = description.error();
   if (error.kind != client::ErrorKind::kServer || client::is_transient(error.text)) return std::unexpected(error);
-  return 1;
+  return "{}";
+}
+
+client::Result<std::uint32_t> count_partitions(client::Connection& connection, const std::string& topic) {
+  const auto description = description_of(connection, topic);
+  if (!description) return std::unexpected(description.error());
+  return client::partitions_in(*description);
 }
 
 client::Result<std::uint64_t> offset_of_position(client::Connection& connection, const std::string& partition,

@@ -19,6 +19,8 @@ inline constexpr std::size_t kExtraHeaderBytes = 256;
 /// request asks the server to wait.
 client::Result<std::string> ask(client::Connection& connection, const std::string& request,
                                 std::chrono::milliseconds wait = {});
+/// The reply to DESCRIBE; "{}" when the server refuses to say, as for a topic that is not there.
+client::Result<std::string> description_of(client::Connection& connection, const std::string& topic);
 /// How many partitions the topic has; 1 when the server refuses to say, as for a topic that is not there.
 client::Result<std::uint32_t> count_partitions(client::Connection& connection, const std::string& topic);
 /// The offset of the first record from this position on, or the end. A position that is an offset stays as it is.

@@ -7,6 +7,7 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <poll.h>
@@ -34,6 +35,13 @@ constexpr auto kRetryPause = std::chrono::milliseconds(200);
 constexpr auto kMinReplyPoll = std::chrono::microseconds(250);
 constexpr auto kMaxReplyPoll = std::chrono::milliseconds(20);
 
+constexpr std::string_view kLooksLikeRecord =
+    "looks like a record, but each whole line is stored as a value; --format json reads records";
+constexpr std::string_view kEndsWithCr =
+    "ends with \\r, which stays in the value, so that no value is empty or null; tr -d '\\r' removes it";
+constexpr std::string_view kLacksKey =
+    "is stored without a key in a compacted topic, so compaction never removes it; see --key-separator and --key";
+
 /// send() must never block, or an interrupt would go unnoticed. So the buffer has room for all records in flight and
 /// one more.
 client::ProducerOptions producer_options(const client::Options& connection, const ProduceOptions& options) {
@@ -46,10 +54,11 @@ client::ProducerOptions producer_options(const client::Options& connection, cons
 class LineProducer {
  public:
   LineProducer(const client::Options& connection, std::size_t max_line_bytes, const ProduceOptions& options,
-               std::uint32_t partitions)
+               const std::string& description)
       : options_(options),
-        partitions_(partitions),
-        partitioner_(options.topic, partitions),
+        partitions_(client::partitions_in(description)),
+        is_compacted_(nlohmann::json::parse(description, nullptr, false).contains("compaction")),
+        partitioner_(options.topic, partitions_),
         max_line_bytes_(max_line_bytes),
         input_(STDIN_FILENO, max_line_bytes, options.binary),
         progress_(options.style),
@@ -121,9 +130,9 @@ class LineProducer {
                                                         printable(record->unknown_member)));
     }
     // Other producers may hash keys differently, so a partition stays if the topics have the same number.
-    const bool keeps_partition =
-        record && record->partition &&
-        (record->partition_count == partitions_ || (record->topic.empty() && record->partition_count == 0));
+    const bool keeps_partition = record && record->partition &&
+                                 (record->partition_count == partitions_ ||
+                                  (record->topic.empty() && record->partition_count == 0 && !record->was_read));
     if (keeps_partition && !options_.partition && record->partition >= partitions_) {
       record = fail(ErrorCode::kInvalidArgument, fmt::format("the topic has no partition {}", *record->partition));
     }
@@ -140,7 +149,28 @@ class LineProducer {
     return true;
   }
 
+  /// Once for each cause. A script gets the warnings in the JSON summary, which must be all of stderr.
+  void warn(std::string_view cause) {
+    const auto [warning, is_new] = warnings_.try_emplace(cause);
+    if (!is_new) return;
+    warning->second = fmt::format("line {} {}", input_.line_number(), cause);
+    if (options_.style == Progress::Style::kJson && ::isatty(STDERR_FILENO) != 1) return;
+    progress_.clear();
+    print_error(warning->second);
+  }
+
+  void warn_of_text(std::string_view line) {
+    if (options_.binary) return;
+    if (line.ends_with('\r') && (options_.nulls || !options_.key_separator.empty())) warn(kEndsWithCr);
+    if (input_.line_number() > 1 || options_.has_format || !line.starts_with('{')) return;
+    const auto record = parse_exported_line(line);
+    if (record && record->unknown_member.empty() && (record->was_read || options_.style == Progress::Style::kJson)) {
+      warn(kLooksLikeRecord);
+    }
+  }
+
   void send_text(std::string_view line) {
+    warn_of_text(line);
     client::ProducerRecord record{.value = line};
     const auto end_of_key = options_.key_separator.empty() ? line.npos : line.find(options_.key_separator);
     if (end_of_key != line.npos) {
@@ -154,6 +184,7 @@ class LineProducer {
 
   void send(client::ProducerRecord record, std::size_t bytes, std::optional<std::uint32_t> partition) {
     if (!record.key) record.key = options_.key;
+    if (!record.key && is_compacted_) warn(kLacksKey);
     for (const std::string_view header : options_.headers) {
       record.headers.emplace_back(header.substr(0, header.find('=')), header.substr(header.find('=') + 1));
     }
@@ -190,6 +221,7 @@ class LineProducer {
 
   const ProduceOptions& options_;
   const std::uint32_t partitions_;
+  const bool is_compacted_;
   client::Partitioner partitioner_;
   const std::size_t max_line_bytes_;
   LineReader input_;
@@ -197,7 +229,8 @@ class LineProducer {
   Progress progress_;
   std::uint64_t input_bytes_ = 0;  // 0: not known
   std::uint64_t empty_lines_ = 0;
-  std::uint64_t lines_without_key_ = 0;  // although there is a separator
+  std::uint64_t lines_without_key_ = 0;               // although there is a separator
+  std::map<std::string_view, std::string> warnings_;  // by their cause
   const std::chrono::milliseconds stop_timeout_;
   Tally tally_;
   std::unique_ptr<client::Producer> producer_;  // declared last, so that its thread ends first
@@ -256,6 +289,7 @@ nlohmann::ordered_json LineProducer::summary_json(const Tally::Counts& counts) c
   json["error"] = nullptr;
   if (counts.first_unacknowledged) json["first_unacknowledged_line"] = *counts.first_unacknowledged;
   if (counts.failure) json["error"] = counts.failure->text;
+  for (const auto& [cause, warning] : warnings_) json["warnings"].push_back(warning);
   return json;
 }
 
@@ -267,22 +301,24 @@ ExitStatus run_produce(client::Options connection, const ProduceOptions& options
     const auto registered = admin.register_topic(options.topic);
     if (!registered) return report(registered.error(), RequestKind::kOther, options.topic);
   }
-  auto partitions = count_partitions(admin, options.topic);
+  auto description = description_of(admin, options.topic);
   const auto deadline = std::chrono::steady_clock::now() + connection.reply_timeout;
-  while (!partitions && std::chrono::steady_clock::now() < deadline) {
+  while (!description && std::chrono::steady_clock::now() < deadline) {
     std::this_thread::sleep_for(kRetryPause);
-    partitions = count_partitions(admin, options.topic);
+    description = description_of(admin, options.topic);
   }
-  if (!partitions) return report(partitions.error(), RequestKind::kWrite, options.topic);
-  if (options.partition >= *partitions) {
-    return report(ExitStatus::kRefused, fmt::format("{} has the partitions 0 to {}", options.topic, *partitions - 1));
+  if (!description) return report(description.error(), RequestKind::kWrite, options.topic);
+  const std::uint32_t partitions = client::partitions_in(*description);
+  if (options.partition >= partitions) {
+    return report(ExitStatus::kRefused, fmt::format("{} has the partitions 0 to {}", options.topic, partitions - 1));
   }
   if (options.json) {
     connection.max_frame_bytes = limits::kMaxSkippedFrameBytes - kExtraHeaderBytes;
-    return LineProducer(connection, kMaxJsonLineBytes, options, *partitions).run();
+    return LineProducer(connection, kMaxJsonLineBytes, options, *description).run();
   }
-  const std::string longest_name = client::partition_name(options.topic, *partitions - 1);
-  return LineProducer(connection, longest_record(longest_name, connection.max_frame_bytes), options, *partitions).run();
+  const std::string longest_name = client::partition_name(options.topic, partitions - 1);
+  return LineProducer(connection, longest_record(longest_name, connection.max_frame_bytes), options, *description)
+      .run();
 }
 
 }  // namespace walrus::cli

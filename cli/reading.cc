@@ -27,6 +27,7 @@ namespace walrus::cli {
 namespace {
 
 constexpr std::uint64_t kRecordsAtATime = 1'000;
+constexpr std::size_t kMaxHeldBackNotes = 10;
 constexpr auto kWait = std::chrono::milliseconds(1'000);  // how long the server waits for new records
 constexpr auto kPauseAfterBreak = std::chrono::milliseconds(200);
 
@@ -93,9 +94,12 @@ class Reading {
   std::string partition_name() const { return client::partition_name(options_.topic, partition_); }
 
   client::Result<void> find_partitions() {
-    const auto partitions = count_partitions(connection_, options_.topic);
-    if (!partitions) return std::unexpected(partitions.error());
-    positions_.resize(*partitions);
+    const auto description = description_of(connection_, options_.topic);
+    if (!description) return std::unexpected(description.error());
+    positions_.resize(client::partitions_in(*description));
+    if (options_.group.empty() || options_.summary == Progress::Style::kPlain) {
+      note_held_back(connection_, options_.topic, *description);
+    }
     return {};
   }
 
@@ -111,10 +115,13 @@ class Reading {
       position().stop_at = std::min(*until, end->end_offset());
     }
     position().fetch_from = options_.from;
-    if (!options_.from.empty()) return {};
+    if (!options_.from.empty() && !options_.last_after_from) return {};
     const auto start = page("FETCH " + partition_name() + " earliest max=1 bytes=1");
     if (!start) return std::unexpected(start.error());
-    const auto first = first_of_last(first_of(*start), position().stop_at.value_or(end->end_offset()));
+    const auto from = options_.from.empty() ? client::Result<std::uint64_t>(0)
+                                            : offset_of_position(connection_, partition_name(), options_.from);
+    if (!from) return std::unexpected(from.error());
+    const auto first = first_of_last(std::max(first_of(*start), *from), position().stop_at.value_or(end->end_offset()));
     if (!first) return std::unexpected(first.error());
     position().next = *first;
     position().fetch_from = std::to_string(position().next);
@@ -125,12 +132,14 @@ class Reading {
     return page.empty() ? page.next_offset() : (*page.begin()).offset;
   }
 
-  /// Where the last records begin. Transactions and compaction leave offsets without a record, so it counts the records
-  /// in growing ranges, from the end backwards.
+  /// Where the last records begin. Transactions, compaction and a search leave offsets without a record, so it counts
+  /// the records in growing ranges, from the end backwards.
   client::Result<std::uint64_t> first_of_last(std::uint64_t start, std::uint64_t end) {
     std::uint64_t until = end;
+    std::uint64_t first = std::max(start, end);
     for (std::uint64_t missing = options_.last; missing > 0;) {
-      if (until <= start || until - start <= missing) return start;
+      if (until <= start) break;
+      if (until - start <= missing) return start;
       const std::uint64_t from = until - std::min(until - start, std::max(missing, end - until));
       std::deque<std::uint64_t> offsets;
       for (std::uint64_t next = from; next < until;) {
@@ -140,14 +149,15 @@ class Reading {
         if (got->next_offset() <= next) return from;
         next = got->next_offset();
         for (const client::Record& record : *got) {
-          if (record.offset < until) offsets.push_back(record.offset);
+          if (record.offset < until && lines_.accepts(record)) offsets.push_back(record.offset);
           if (offsets.size() > missing) offsets.pop_front();
         }
       }
       missing -= offsets.size();
-      until = missing == 0 ? offsets.front() : from;
+      if (!offsets.empty()) first = offsets.front();
+      until = from;
     }
-    return until;
+    return first;
   }
 
   /// True if a FETCH of tail has skipped offsets without a record. A position that is a time is kept as long as no
@@ -324,6 +334,28 @@ bool reports_missing_partition(client::Connection& connection, const std::string
   if (split->index < count) return false;
   print_error(printable(fmt::format("{} has the partitions 0 to {}", split->topic, count - 1)));
   return true;
+}
+
+void note_held_back(client::Connection& connection, const std::string& name, const std::string& description) {
+  const OrderedJson topic = OrderedJson::parse(description, nullptr, false);
+  if (!topic.contains("partitions_in_transactions")) return;
+  const bool is_partition = name.ends_with("#0") || split_partition_name(name);
+  std::size_t notes = 0;
+  for (const OrderedJson& listed : topic["partitions_in_transactions"]) {
+    const std::string partition = listed.get<std::string>();
+    if (is_partition && partition != name && partition + "#0" != name) continue;
+    const auto state = ask_json(connection, "STATE " + partition);
+    if (!state) return;  // reading will fail, too, and say why
+    if (!state->contains("last_stable_offset")) continue;
+    if (++notes > kMaxHeldBackNotes)
+      return print_error("so are those of more partitions: see walrus-cli topic describe");
+    const auto split = split_partition_name(partition);
+    print_error(printable(fmt::format(
+        "the records of partition {} from offset {} on are held back by {}: see walrus-cli transaction list",
+        split ? split->index : 0, cell_of(*state, "last_stable_offset"),
+        state->contains("held_back_by") ? "the open transaction of " + cell_of(*state, "held_back_by")
+                                        : "an open transaction")));
+  }
 }
 
 ExitStatus run_tail(client::Connection& connection, const ReadingOptions& options) {

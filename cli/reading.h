@@ -20,9 +20,10 @@ namespace walrus::cli {
 
 struct ReadingOptions {
   std::string topic{};
-  std::string group{};      ///< empty for tail, and for the shared cursor (consume.h)
-  std::string from{};       ///< a position for SEEK and FETCH; empty: the group's position, or the last records
-  std::uint64_t last = 10;  ///< tail without `from`: how many records before the end
+  std::string group{};           ///< empty for tail, and for the shared cursor (consume.h)
+  std::string from{};            ///< a position for SEEK and FETCH; empty: the group's position, or the last records
+  std::uint64_t last = 10;       ///< tail without `from`: how many of the last records that the filter accepts
+  bool last_after_from = false;  ///< `last` also counts with `from`
   std::optional<std::uint64_t> max{};
   std::size_t depth = 256;  ///< consume without a group: max records per request
   bool follow = false;
@@ -33,6 +34,9 @@ struct ReadingOptions {
 
 /// If `name` is that of a partition which its topic lacks, says so and returns true.
 bool reports_missing_partition(client::Connection& connection, const std::string& name);
+
+/// Names on stderr the partitions of `name` in which an open transaction hides records. `description` is of DESCRIBE.
+void note_held_back(client::Connection& connection, const std::string& name, const std::string& description);
 
 ExitStatus run_tail(client::Connection& connection, const ReadingOptions& options);
 ExitStatus run_group_consume(client::Connection& connection, const ReadingOptions& options);

@@ -74,6 +74,7 @@ CLI::App* add_reading_command(CLI::App& app, CommandLine& line, Command command,
       throw CLI::ValidationError(kOnlyForText);
     }
     const bool is_search = !line.reading.lines.filter.accepts_all() || !line.reading.until.empty();
+    line.reading.last_after_from = is_search && sub->count("--last") > 0;
     if (is_search && sub->count("--last") == 0 && line.reading.from.empty()) line.reading.from = "earliest";
     name = partition->count() > 0 ? line.topic + "#" + std::to_string(partition->as<unsigned>()) : line.topic;
   });
@@ -108,7 +109,9 @@ void add_filter_flags(CLI::App* command, RecordFilter& filter) {
 
 void add_produce(CLI::App& app, CommandLine& line) {
   ProduceOptions& options = line.produce;
-  auto* produce = app.add_subcommand("produce", "write every line of stdin as a record")->callback([&line] {
+  auto* produce = app.add_subcommand("produce", "write every line of stdin as a record");
+  produce->callback([&line, produce] {
+    line.produce.has_format = produce->count("--format") > 0;
     line.command = Command::kProduce;
     line.produce.topic = line.topic;
     if (line.produce.json && (line.produce.nulls || !line.produce.key_separator.empty())) {
@@ -139,7 +142,8 @@ void add_tail(CLI::App& app, CommandLine& line) {
   ReadingOptions& options = line.reading;
   auto* tail = add_reading_command(app, line, Command::kTail, options.topic, "tail",
                                    "show, search or follow the records of a topic; moves no group");
-  tail->add_option("--last,-n", options.last, "how many records before the end of each partition; a search reads all")
+  tail->add_option("--last,-n", options.last,
+                   "how many of the last records of each partition; of a search, the last matches, or else all")
       ->capture_default_str();
   add_position(tail, "--from", options.from, "where to begin instead");
   auto* until = add_position(tail, "--until", options.until, "before what to end");
@@ -176,7 +180,15 @@ void add_redrive(CLI::App& app, CommandLine& line) {
   RedriveOptions& options = line.redrive;
   auto* redrive = add_reading_command(app, line, Command::kRedrive, options.topic, "redrive",
                                       "send the dead letters in a topic back to where they came from");
-  redrive->add_option("--to", options.to, "to this topic, not to the one that their headers name")->check(reject_empty);
+  auto* to = redrive->add_option("--to", options.to, "send all to this topic, whatever their headers name")
+                 ->check(reject_empty);
+  auto* fallback =
+      redrive->add_option("--fallback-to", options.fallback, "send those whose headers name no origin to this topic")
+          ->check(reject_empty)
+          ->excludes(to);
+  redrive->add_flag("--skip-without-origin", options.skips_without_origin, "or pass over those")
+      ->excludes(to)
+      ->excludes(fallback);
   add_position(redrive, "--from", options.from, "only records from here on");
   add_position(redrive, "--until", options.until, "only records before this");
   add_filter_flags(redrive, options.filter);

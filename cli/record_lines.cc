@@ -25,16 +25,28 @@ bool headers_fit_an_object(const client::Record& record) {
          });
 }
 
+/// The same JSON, with the control characters that its strings may contain, U+007F to U+009F, as escapes.
+std::string printable_json(std::string_view json) {
+  std::string shown;
+  for (const char c : json) {
+    const auto byte = static_cast<unsigned char>(c);
+    const bool ends_control = byte >= 0x80 && byte < 0xa0 && shown.ends_with('\xc2');
+    if (ends_control) shown.pop_back();
+    shown += ends_control || byte == 0x7f ? fmt::format("\\u{:04x}", byte) : std::string(1, c);
+  }
+  return printable(shown);
+}
+
 }  // namespace
 
 RecordLines::RecordLines(client::Connection& connection, const std::string& name, const LineOptions& options)
-    : connection_(connection), options_(options), topic_(name) {
+    : connection_(connection), options_(options), is_terminal_(::isatty(STDOUT_FILENO) == 1), topic_(name) {
   if (const auto split = name.ends_with("#0") ? PartitionName{std::string_view(name).substr(0, name.size() - 2)}
                                               : split_partition_name(name)) {
     topic_ = split->topic;
     only_partition_ = split->index;
   }
-  const bool is_shown = options.format == LineOptions::Format::kText && ::isatty(STDOUT_FILENO) == 1;
+  const bool is_shown = options.format == LineOptions::Format::kText && is_terminal_;
   if (!options.decodes && !is_shown) return;
   values_.emplace(connection, topic_, options.registry);
   keys_.emplace(connection, topic_, options.registry);
@@ -66,7 +78,10 @@ std::string RecordLines::json_of(const client::Record& record, const DecodedReco
   }
   json["offset"] = record.offset;
   json["timestamp_ms"] = record.timestamp_ms;
-  if (is_former && count > 1) json["partition"] = partition;
+  if (is_former && count > 1) {
+    json["partition"] = partition;
+    json["partition_count"] = count;
+  }
   if (record.key) record_json::set_bytes(json, "key", record.key);
   const bool as_object = is_former && headers_fit_an_object(record);
   for (std::size_t i = 0; i < record.headers.size(); ++i) {
@@ -88,14 +103,18 @@ std::optional<std::string_view> RecordLines::line_of(const client::Record& recor
                                                      std::uint32_t count) {
   const DecodedRecord decoded = decode(record);
   if (!options_.filter.accepts_all() && !options_.filter.accepts(record, decoded)) return std::nullopt;
-  if (options_.format != LineOptions::Format::kText) return line_ = json_of(record, decoded, partition, count);
+  if (options_.format != LineOptions::Format::kText) {
+    line_ = json_of(record, decoded, partition, count);
+    return is_terminal_ ? line_ = printable_json(line_) : line_;
+  }
   const std::string_view value = decoded.value                         ? *decoded.value
                                  : options_.nulls && record.null_value ? "NULL"
                                                                        : record.value;
   const bool has_key = !options_.key_separator.empty() && record.key;
-  if (!has_key && !decoded.value) return value;
+  if (!has_key && !decoded.value && !is_terminal_) return value;
   line_ = has_key ? decoded.key.value_or(std::string(*record.key)) + options_.key_separator : "";
-  return line_ += value;
+  line_ += value;
+  return is_terminal_ ? line_ = printable(line_) : line_;
 }
 
 }  // namespace walrus::cli

@@ -35,6 +35,9 @@ class RecordLines {
   /// Nothing if the filter leaves the record out. `partition` counts among the `count` that are read. The line is valid
   /// as long as the record, and until the next call.
   std::optional<std::string_view> line_of(const client::Record& record, std::uint32_t partition, std::uint32_t count);
+  bool accepts(const client::Record& record) {
+    return options_.filter.accepts_all() || options_.filter.accepts(record, decode(record));
+  }
   /// kRefused in place of kOk if decoding was asked for, and has failed for a value.
   ExitStatus outcome(ExitStatus status) const {
     return status == ExitStatus::kOk && has_failed_ ? ExitStatus::kRefused : status;
@@ -47,6 +50,7 @@ class RecordLines {
 
   client::Connection& connection_;
   const LineOptions& options_;
+  const bool is_terminal_;
   std::string topic_;
   std::optional<std::uint32_t> only_partition_;
   std::optional<std::uint32_t> partition_count_;  // with only_partition_

@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/limits.h"
+#include "base/partition_name.h"
 #include "base/standard_streams.h"
 #include "cli/api.h"
 #include "cli/console.h"
@@ -43,6 +44,7 @@ struct Letter {
   client::ProducerRecord record;  ///< without the headers of its origin
   std::string topic = {};
   std::optional<std::uint64_t> partition = {};
+  std::string place = {};  ///< where it lies, if it has no topic
 };
 
 Letter letter_of(const client::Record& record) {
@@ -86,11 +88,20 @@ class Redrive {
       if (!range) return std::unexpected(range.error());
       ranges_.push_back(*range);
     }
-    return for_each_letter([this](const Letter& letter) { ++targets_[letter.topic].planned; }, {});
+    return for_each_letter(
+        [this](const Letter& letter) {
+          if (!letter.topic.empty()) {
+            ++targets_[letter.topic].planned;
+          } else if (++without_origin_ == 1) {
+            first_without_origin_ = letter.place;
+          }
+        },
+        {});
   }
 
   client::Result<void> send() {
     const auto send_one = [this](const Letter& letter) {
+      if (letter.topic.empty()) return;
       Target& target = targets_[letter.topic];
       ++target.in_flight;
       producer_.send(client::partition_name(letter.topic, partition_for(letter, target.partitions)), letter.record);
@@ -112,6 +123,11 @@ class Redrive {
     return list;
   }
   client::Connection& connection() { return connection_; }
+  std::uint64_t without_origin() const { return without_origin_; }
+  std::string without_origin_text() const {
+    return fmt::format("records whose headers name no other topic as their origin: {}, the first at {}",
+                       with_commas(without_origin_), first_without_origin_);
+  }
 
  private:
   struct Range {
@@ -126,6 +142,11 @@ class Redrive {
     std::uint64_t sent = 0;
   };
   using AfterPage = std::function<client::Result<void>(const Range& range, std::uint64_t next)>;
+
+  static std::string place_of(const Range& range, const client::Record& record) {
+    const auto split = split_partition_name(range.partition);
+    return fmt::format("offset {} of partition {}", record.offset, split ? split->index : 0);
+  }
 
   static std::uint32_t partition_for(const Letter& letter, std::uint32_t count) {
     if (letter.partition && *letter.partition < count) return static_cast<std::uint32_t>(*letter.partition);
@@ -157,22 +178,27 @@ class Redrive {
     return transformed(may_commit, [&range](const auto&) { return range; });
   }
 
+  bool is_source(const std::string& topic) const {
+    return topic == options_.topic || options_.topic.starts_with(topic + "#");
+  }
+
+  /// The letter's topic is empty if it has nowhere to go.
   client::Result<Letter> addressed_letter(const Range& range, const client::Record& record) {
     Letter letter = letter_of(record);
-    if (!options_.to.empty() && std::exchange(letter.topic, options_.to) != options_.to) letter.partition.reset();
-    if (letter.topic == options_.topic || options_.topic.starts_with(letter.topic + "#")) {
-      return client::invalid_request(
-          fmt::format("offset {} would go to {} itself: name another topic with --to", record.offset, letter.topic));
+    const bool has_origin = client::check_topic(letter.topic) && !is_source(letter.topic);
+    const std::string to = !options_.to.empty() ? options_.to : has_origin ? letter.topic : options_.fallback;
+    if (std::exchange(letter.topic, to) != to) letter.partition.reset();
+    if (to.empty()) {
+      letter.place = place_of(range, record);
+      return letter;
     }
-    if (!client::check_topic(letter.topic)) {
-      return client::invalid_request(fmt::format("offset {} of {} does not name the topic that it came from: give --to",
-                                                 record.offset, range.partition));
-    }
+    if (is_source(to)) return client::invalid_request(fmt::format("the records would go to {} itself", to));
+    if (const auto valid = client::check_topic(to); !valid) return std::unexpected(valid.error());
     if (Target& target = targets_[letter.topic]; target.partitions == 0) {
       auto described = ask(connection_, "DESCRIBE " + letter.topic);
       if (!described) {
         described.error().text +=
-            printable(fmt::format(" ({}, to which offset {} would go)", letter.topic, record.offset));
+            printable(fmt::format(" ({}, to which {} would go)", letter.topic, place_of(range, record)));
       }
       if (!described) return std::unexpected(described.error());
       target.partitions = client::partitions_in(*described);
@@ -206,6 +232,8 @@ class Redrive {
   client::Producer producer_;
   std::vector<Range> ranges_;
   std::map<std::string, Target> targets_;
+  std::uint64_t without_origin_ = 0;
+  std::string first_without_origin_;
 };
 
 std::string counts_text(const OrderedJson& counts, std::string_view verb) {
@@ -225,15 +253,25 @@ ExitStatus run_redrive(client::Options connection, const RedriveOptions& options
   if (reports_missing_partition(redrive.connection(), options.topic)) return ExitStatus::kRefused;
   if (const auto planned = redrive.plan(); !planned) return report(planned.error(), RequestKind::kOther, options.topic);
   const OrderedJson planned = redrive.counts(true);
+  const bool is_undecided = redrive.without_origin() > 0 && !options.skips_without_origin;
+  if (is_undecided) {
+    print_error(redrive.without_origin_text() +
+                ".\nNothing is sent until you choose for those: --fallback-to TOPIC, or --skip-without-origin");
+    if (!options.dry_run) return ExitStatus::kUsage;
+  } else if (redrive.without_origin() > 0) {
+    print_error("skipping the " + redrive.without_origin_text());
+  }
   if (!options.dry_run && !planned.empty() && !options.yes && is_interactive()) {
     print_stderr("{}Every group of those topics will read them.\n", counts_text(planned, "to send"));
     if (!agrees_to(redrive.connection(), "Go on")) return report(ExitStatus::kRefused, "nothing was sent");
   }
   const client::Result<void> sent = options.dry_run ? client::Result<void>() : redrive.send();
   const OrderedJson counts = redrive.counts(options.dry_run);
-  const ExitStatus printed = options.json ? print_json({{"dry_run", options.dry_run}, {"topics", counts}})
-                                          : print_text(counts_text(counts, options.dry_run ? "to send" : "sent"));
-  if (sent) return printed;
+  const ExitStatus printed =
+      options.json
+          ? print_json({{"dry_run", options.dry_run}, {"topics", counts}, {"without_origin", redrive.without_origin()}})
+          : print_text(counts_text(counts, options.dry_run ? "to send" : "sent"));
+  if (sent) return is_undecided ? ExitStatus::kUsage : printed;
   report(sent.error(), RequestKind::kOther, options.topic);
   return report(ExitStatus::kRefused, "up to 1,000 more records may have been sent, which another run sends again");
 }

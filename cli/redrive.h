@@ -15,8 +15,10 @@ namespace walrus::cli {
 inline constexpr const char* kRedriveGroup = "walrus-redrive";
 
 struct RedriveOptions {
-  std::string topic{};  ///< or one partition
-  std::string to{};     ///< empty: as the headers of each record say
+  std::string topic{};     ///< or one partition
+  std::string to{};        ///< empty: as the headers of each record say
+  std::string fallback{};  ///< the topic for records whose headers name no origin
+  bool skips_without_origin = false;
   std::string from{};
   std::string until{};
   RecordFilter filter{};

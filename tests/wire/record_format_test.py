@@ -1,12 +1,15 @@
 """Records pass through walrus-cli unchanged (docs/reference/record-format.md). Kafka's protocol writes and judges them."""
 
 import json
+import os
+import pty
 import random
 import signal
 import struct
 import subprocess
 import time
 
+from confluent_kafka import Producer
 from kafka.partitioner.default import murmur2
 from kafka.protocol.fetch import FetchRequest
 from kafka.record.default_records import DefaultRecordBatchBuilder
@@ -125,6 +128,28 @@ class Copies(RecordCase):
         self.assertEqual(typed, control)
         self.assertCountEqual(self.lines("tail", "typed", "--from", "earliest", "-K", r"\t"), text.splitlines())
 
+    def test_the_older_json_flags(self):
+        self.create(3, "from")
+        self.create(6, "wider")
+        self.create(2, "narrower")
+        keys = [b"k%d" % number for number in range(30)]
+        self.cli(self.one, "produce", "from", "-K", ":", stdin="".join(f"{key.decode()}:v\n" for key in keys))
+        lines = self.cli(self.one, "tail", "from", "--from", "earliest", "--json")
+        for topic, count, given in ("wider", 6, lines), ("narrower", 2, lines.replace('"partition_count":3,', "")):
+            self.cli(self.one, "produce", topic, "--format", "json", stdin=given)
+            self.assertEqual({each[0]: partition for partition in range(count) for each in self.read(topic, partition)},
+                             {key: java_partition(key, count) for key in keys})
+        warning, = json.loads(self.try_cli(self.one, "produce", "from", "--json", stdin=lines).stderr)["warnings"]
+        self.assertIn("--format json", warning)
+        self.assertIn(warning, self.try_cli(self.one, "produce", "from", stdin=lines).stderr)
+        self.assertEqual(self.try_cli(self.one, "produce", "from", "--format", "text", "-q", stdin=lines).stderr, "")
+        for words, message in [(["produce", "t", "--json", "-q"], "--json excludes --quiet"),
+                               (["tail", "t", "--json", "--format", "json"], "--format excludes --json"),
+                               (["--bootstrap-server", "127.0.0.1:1", "status"], "--addr excludes --bootstrap-server"),
+                               (["topic", "trim", "t", "1", "--before", "1"], "position excludes --before")]:
+            self.assertIn(message, self.refusal(*words))
+        self.assertNotIn(" --json", self.cli(self.one, "produce", "--help"))
+
     def test_import_makes_all_partitions_and_warns_of_another_number(self):
         line = '{"topic":"new","partition":1,"partition_count":4,"key":"k","value":"v"}\n'
         self.cli(self.one, "import", stdin=line)
@@ -150,7 +175,8 @@ class Copies(RecordCase):
         self.assertEqual(self.lines("tail", "t", "-p", "1", "--format", "json"), golden)
         self.assertEqual(self.lines("tail", "t", "-p", "0", "--format", "json"), [])
         self.assertEqual(self.lines("tail", "t", "--json")[3],
-                         '{"offset":3,"timestamp_ms":8,"partition":1,"key_base64":"gA==","headers":{"a":"1"},"value_base64":"AP8="}')
+                         '{"offset":3,"timestamp_ms":8,"partition":1,"partition_count":2,"key_base64":"gA==","headers":{"a":"1"},'
+                         '"value_base64":"AP8="}')
         self.cli(self.one, "produce", "copy", "--format", "json", stdin="\ufeff" + "\r\n\r\n".join(golden))
         self.assertEqual(self.read_all("copy", 2), [[], written])
 
@@ -169,6 +195,58 @@ class Copies(RecordCase):
         self.assertIn("without a key: 1", self.try_cli(self.one, "produce", "t", "-K", ":", stdin="k:v\nv\n").stderr)
 
 
+class Surprises(RecordCase):
+    def test_produce_warns_once_of_what_compaction_will_keep(self):
+        self.assertEqual(self.client.create("stock", configs=[("cleanup.policy", "compact")]), 0)
+        for flags, lines, warning in [([], "v\nw\n", "line 1 is stored without a key in a compacted topic"),
+                                      (["-K", ":", "-Z"], "k:1\nk:\r\nl:\r\n", r"line 2 ends with \r"), (["-K", ":", "-Z"], "k:\n", "")]:
+            done = self.try_cli(self.one, "produce", "stock", "-q", *flags, stdin=lines)
+            self.assertEqual((done.returncode, len(done.stderr.splitlines())), (0, 1 if warning else 0), done.stderr)
+            self.assertIn(warning, done.stderr)
+        self.assertEqual([each[1] for each in self.read("stock")], [b"v", b"w", b"1", b"\r", b"\r", None])
+
+    def test_readers_name_the_transaction_that_holds_records_back(self):
+        self.create(2, "t")
+        self.write("t", [record(b"before")], 1)
+        producer = Producer({"bootstrap.servers": f"127.0.0.1:{self.one.kafka_port}", "transactional.id": "billing", "log_level": 0})
+        producer.list_topics("t", 60)
+        producer.init_transactions(60)
+        producer.begin_transaction()
+        producer.produce("t", b"open", partition=1)
+        self.assertEqual(producer.flush(60), 0)
+        for words in ["tail"], ["tail", "-p", "1"], ["consume"], ["consume", "--group", "g"]:
+            done = self.try_cli(self.one, *words, "t")
+            self.assertEqual((done.returncode, done.stdout), (0, "before\n"))
+            self.assertIn("partition 1 from offset 1 on are held back by the open transaction of billing", done.stderr)
+        self.assertEqual(self.try_cli(self.one, "tail", "t", "-p", "0").stderr, "")
+        self.assertEqual(json.loads(self.try_cli(self.one, "consume", "t", "--json").stderr)["records"], 0)
+        producer.commit_transaction(60)
+        until(lambda: self.lines("tail", "t") == ["before", "open"], "the transaction is committed")
+        self.assertEqual(self.try_cli(self.one, "tail", "t").stderr, "")
+
+    def test_records_cannot_control_a_terminal(self):
+        self.create(1, "t")
+        text = "\x1b[2J\x9b\x7f\té\U0001f9ad"
+        self.write("t", [record(value := text.encode(), b"\r\xff\xc3")])
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        self.addCleanup(os.close, theirs)
+
+        def shown(*words):
+            subprocess.run([*command, *words], stdout=theirs, check=True, timeout=60, env={"HOME": self.folder})
+            line = b""
+            while not line.endswith(b"\r\n"):
+                line += os.read(ours, 4096)
+            return line[:-2].decode()
+        command = [WALRUS_CLI, "--addr", f"127.0.0.1:{self.one.port}"]
+        for words in ["tail"], ["consume", "-q"], ["consume", "-q", "--group", "g"]:
+            self.assertEqual(shown(*words, "t", "-K", ":"), r"\x0d\xff\xc3:\x1b[2J\xc2\x9b\x7f" + "\té\U0001f9ad")
+        line = shown("tail", "t", "--format", "json")
+        self.assertNotRegex(line, "[\0-\x1f\x7f-\x9f]")
+        self.assertEqual(json.loads(line)["value"], text)
+        self.assertEqual(subprocess.check_output([*command, "tail", "t"], env={"HOME": self.folder}), value + b"\n")
+
+
 class Searches(RecordCase):
     def test_by_key_header_text_and_time(self):
         self.create(2, "t")
@@ -184,7 +262,11 @@ class Searches(RecordCase):
                               (["--from", at(1200), "--until", at(1202)], [1200, 1201]),
                               (["--until", at(-5)], []), (["--from", "2499", "--until", at(2900)], [2499]),
                               (["--from", at(9), "--until", at(5)], []), (["--until", "100", "--last", "2"], [98, 99]),
-                              (["--header", "n", "--last", "4"], [2497, 2499])]:
+                              (["--header", "n", "--last", "3"], [2495, 2497, 2499]), (["-k", "k7", "-n", "2"], [7]),
+                              (["--contains", ".7", "-n", "2"], [798, 799]), (["-k", "none", "-n", "2"], []),
+                              (["-H", "n", "--until", "1500", "-n", "2"], [1497, 1499]), (["-H", "n", "-n", "0"], []),
+                              (["--contains", ".7", "--from", "797", "-n", "2"], [798, 799]),
+                              (["--contains", ".7", "--from", "799", "-n", "2"], [799])]:
             self.assertCountEqual(self.lines("tail", "t", *flags), [f"v{partition}.{number}" for partition in (0, 1) for number in wanted],
                                   flags)
         self.assertEqual(self.lines("tail", "t", "-p", "1", "--contains", ".24", "--max", "2"), ["v1.24", "v1.240"])
@@ -220,8 +302,21 @@ class DeadLetters(RecordCase):
         self.assertEqual(self.read("other", java_partition(b"k", 3))[0][1], b"\0\xff")
 
         self.write("dead", [record(b"first", None, [("__dlq.errors.topic", b"mail")]), record(b"from nowhere")])
-        self.assertIn("give --to", self.refusal("redrive", "dead"))
+        advice = "(?s)origin: 1, the first at offset 3 of partition 0.*--fallback-to TOPIC, or --skip-without-origin"
+        self.assertRegex(self.refusal("redrive", "dead"), advice)
+        tried = self.try_cli(self.one, "redrive", "dead", "--dry-run")
+        self.assertEqual((tried.returncode, tried.stdout), (2, "records to send to mail: 1\n"))
+        self.assertRegex(tried.stderr, advice)
+        self.assertIn("itself", self.refusal("redrive", "dead", "--fallback-to", "dead"))
         self.assertIn("nosuch", self.refusal("redrive", "dead", "--to", "nosuch"))
         self.assertIn("itself", self.refusal("redrive", "dead", "-p", "0", "--to", "dead"))
         self.assertEqual(self.read("mail"), [])
         self.assertIn("not found", self.refusal("redrive", "missing"))
+        self.assertEqual(self.redrive("--fallback-to", "other"), {"mail": 1, "other": 1})
+        self.assertEqual((self.read("mail")[0][1], self.read("other")[-1][1]), (b"first", b"from nowhere"))
+
+        self.write("dead", [record(b"left"), record(b"second", None, [("__dlq.errors.topic", b"mail")])], 1)
+        skipped = self.try_cli(self.one, "redrive", "dead", "--skip-without-origin")
+        self.assertEqual((skipped.returncode, skipped.stdout), (0, "records sent to mail: 1\n"))
+        self.assertIn("offset 1 of partition 1", skipped.stderr)
+        self.assertEqual(self.redrive(), {})
