@@ -347,8 +347,9 @@ void note_held_back(client::Connection& connection, const std::string& name, con
     const auto state = ask_json(connection, "STATE " + partition);
     if (!state) return;  // reading will fail, too, and say why
     if (!state->contains("last_stable_offset")) continue;
-    if (++notes > kMaxHeldBackNotes)
+    if (++notes > kMaxHeldBackNotes) {
       return print_error("so are those of more partitions: see walrus-cli topic describe");
+    }
     const auto split = split_partition_name(partition);
     print_error(printable(fmt::format(
         "the records of partition {} from offset {} on are held back by {}: see walrus-cli transaction list",

@@ -129,8 +129,9 @@ ShellLine parse_shell_line(std::string_view line) {
     if (verb == "EXIT" || verb == "QUIT" || verb == "Q") return {.kind = ShellLine::Kind::kExit};
     if (verb == "HELP" || verb == "?") return {.kind = ShellLine::Kind::kHelp};
   }
-  if (is_one_of(lower_case(word), kShellCommands))
+  if (is_one_of(lower_case(word), kShellCommands)) {
     return {.kind = ShellLine::Kind::kCommand, .words = words_of_command(trimmed(line))};
+  }
   const bool known = is_one_of(verb, kVerbs);
   if (is_one_of(verb, kSecretVerbs)) {
     return {.kind = ShellLine::Kind::kRequest,

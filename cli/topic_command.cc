@@ -57,8 +57,9 @@ ExitStatus create(client::Connection& connection, const TopicCommandOptions& opt
   const bool is_old_server = !reply && reply.error().text.starts_with("unknown command");
   if (is_old_server) reply = ask(connection, "REGISTER " + options.topic + words);
   if (!reply) return report(reply.error(), RequestKind::kOther, options.topic);
-  if (before && *before)
+  if (before && *before) {
     return print_changes({}, options.json, fmt::format("the topic {} exists already", options.topic), "OK");
+  }
   constexpr std::string_view kOfKafka = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
   if (options.topic.find_first_not_of(kOfKafka) != std::string::npos) {
     print_error(
@@ -82,8 +83,9 @@ ExitStatus alter(client::Connection& connection, const TopicCommandOptions& opti
                        [](const auto& found) { return found.value_or(TopicValues()); });
   };
   const auto before = read();
-  if (const auto reply = ask(connection, request); !reply)
+  if (const auto reply = ask(connection, request); !reply) {
     return report(reply.error(), RequestKind::kOther, options.topic);
+  }
   const auto after = before ? read() : before;
   if (!after) return print_unknown_change(options, after.error());
   return print_change(change_between(of_cluster ? "the cluster" : "topic " + options.topic, *before, *after),
@@ -95,12 +97,15 @@ ExitStatus remove(client::Connection& connection, const TopicCommandOptions& opt
   if (options.skips_backup && options.preview.yes) {
     std::cerr << "Records that no checkpoint has yet cannot be restored afterwards.\n";
   }
-  if (options.preview.dry_run)
+  if (options.preview.dry_run) {
     return confirm_deletions(connection, request, options.preview, options.topic).value_or(ExitStatus::kOk);
-  if (!is_confirmed(connection, options, request))
+  }
+  if (!is_confirmed(connection, options, request)) {
     return report(ExitStatus::kUsage, "nothing was deleted: say --yes when it is meant");
-  if (const auto reply = ask(connection, request); !reply)
+  }
+  if (const auto reply = ask(connection, request); !reply) {
     return report(reply.error(), RequestKind::kOther, options.topic);
+  }
   return print_change({Change::Kind::kDeleted, "topic " + options.topic}, options.json, "OK");
 }
 
@@ -129,8 +134,9 @@ ExitStatus print_restored(std::string_view reply, const TopicCommandOptions& opt
   Change change{.subject = "topic " + name, .values = {{"restored", "", checkpoint}}};
   if (!prepended.empty()) change.values.push_back({"prepended", "", prepended});
   if (options.json) return print_change(change, true);
-  if (checkpoint == "cancelled")
+  if (checkpoint == "cancelled") {
     return print_reply("The deletion had not finished, and is cancelled. No record was deleted.");
+  }
   if (prepended.empty()) return print_reply("restored as of " + checkpoint);
   return print_reply(
       fmt::format("restored {} records at the start of {}, which keeps all its later ones", prepended, name));
@@ -179,8 +185,9 @@ ExitStatus run_topic(client::Connection& connection, const TopicCommandOptions& 
     case Action::kCreate:
       return create(connection, options, *words);
     case Action::kAlter:
-      if (words->empty())
+      if (words->empty()) {
         return report(ExitStatus::kUsage, "say what is to change, as in retention.ms=7d or --partitions 6");
+      }
       return alter(connection, options, *words);
     case Action::kDefaults:
       return words->empty() ? list_defaults(connection, options.json) : alter(connection, options, *words);

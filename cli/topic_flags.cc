@@ -25,16 +25,18 @@ CLI::App* add_group_command(CLI::App& group, GroupCommandOptions& options, Group
   auto* sub = add_command(group, options.action, action, name, description);
   add_word(sub, "group", options.group, "the group's name");
   auto* topics = add_repeated(sub, "--topic,-t", options.topics, "only in this topic; may be repeated");
-  if (action != GroupAction::kSeek)
+  if (action != GroupAction::kSeek) {
     sub->add_option("of_topic", options.topic)->group(kHidden)->check(reject_empty)->excludes(topics);
+  }
   add_kind(sub, options);
   add_json_flag(sub, options.json);
   return sub->callback([&options, action] {
     options.action = action;
     options.is_across_topics = options.topic.empty();
     if (!options.is_across_topics) std::swap(options.topic, options.group);
-    if (action == GroupAction::kSeek && options.position.empty() && !options.shift)
+    if (action == GroupAction::kSeek && options.position.empty() && !options.shift) {
       throw CLI::RequiredError("--to or --shift");
+    }
   });
 }
 

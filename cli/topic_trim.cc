@@ -103,11 +103,13 @@ ExitStatus trim_exactly(client::Connection& connection, const TopicCommandOption
     const auto counted = trim(partition, true);
     if (!counted) return report(counted.error(), RequestKind::kOther, options.topic);
     add_preview(preview, *counted);
-    if (partition.at("end").is_number())
+    if (partition.at("end").is_number()) {
       records += partition.at("end").get<std::uint64_t>() - partition.at("start").get<std::uint64_t>();
+    }
   }
-  for (OrderedJson& loss : preview.at("topics"))
+  for (OrderedJson& loss : preview.at("topics")) {
     loss["of_records"] = std::max(records, loss.at("of_records").get<std::uint64_t>());
+  }
   if (options.preview.dry_run) return print_preview(json_line(preview), options.json);
   if (const std::string losses = preview_text(json_line(preview)); !losses.empty() && !options.preview.yes) {
     print_stderr("{}", losses);
