@@ -78,7 +78,9 @@ ExitStatus describe_group(const GroupTopics& topics, const GroupCommandOptions& 
   }
   json["lag_records"] = lag;
   if (options.json) return print_json(json);
-  const OrderedJson& first = topics.front().second;
+  // A cursor of the same name in another topic does not hide the state and the members.
+  const auto of_kafka = std::ranges::find_if(topics, [](const auto& one) { return one.second.contains("members"); });
+  const OrderedJson& first = (of_kafka != topics.end() ? *of_kafka : topics.front()).second;
   return print_text(table_text({{"group", options.group},
                                 {"kind", first.value("type", "classic") == "classic" ? cell_of(first, "kind")
                                                                                      : cell_of(first, "type")},
@@ -109,8 +111,12 @@ client::Result<OrderedJson> reset_in_topic(client::Connection& connection, const
   parameters["to"] = options.shift ? shifted_offsets(topic.second, *options.shift) : options.position;
   parameters["dry_run"] = dry_run;
   if (options.partition) parameters["partition"] = *options.partition;
-  auto moved =
-      call_api(connection, "POST", api_path({"topics", topic.first, "groups", options.group, "seek"}), parameters);
+  const std::string path = api_path({"topics", topic.first, "groups", options.group, "seek"});
+  auto moved = call_api(connection, "POST", path, parameters);
+  if (!moved && options.dry_run && moved.error().text.contains("stop its consumers")) {
+    parameters["despite_members"] = true;  // only now, since a node of an earlier version refuses the parameter
+    if (auto planned = call_api(connection, "POST", path, parameters)) moved = std::move(planned);
+  }
   if (moved) (*moved)["topic"] = topic.first;
   return moved;
 }
@@ -121,8 +127,10 @@ ExitStatus print_resets(const OrderedJson& resets, const GroupCommandOptions& op
   std::uint64_t skipped = 0;
   std::string created;
   std::size_t cut_short = 0;
+  std::uint32_t members = 0;
   bool is_whole = true;
   for (const OrderedJson& reset : resets) {
+    members = std::max(members, reset.value("members", 0U));
     again += reset.at("again").get<std::uint64_t>();
     skipped += reset.at("skipped").get<std::uint64_t>();
     if (reset.contains("creates")) {
@@ -137,6 +145,9 @@ ExitStatus print_resets(const OrderedJson& resets, const GroupCommandOptions& op
           {cell_of(reset, "topic"), cell_of(one, "partition"), reset.contains("creates") ? "-" : cell_of(one, "from"),
            one.contains("problem") ? "failed: " + cell_of(one.at("problem"), "detail") : cell_of(one, "to")});
     }
+  }
+  if (members > 0) {
+    print_error(fmt::format("group {} has {} members: stop its consumers before the reset", options.group, members));
   }
   if (cut_short > 0) {
     print_error(fmt::format("partitions in which the shift stops at the start or the end: {}", cut_short));

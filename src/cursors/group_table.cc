@@ -8,6 +8,7 @@
 
 #include "cursors/kafka_groups.h"
 #include "metadata/state/budget.h"
+#include "metadata/state/consumer_groups/inherited_cursors.h"
 #include "metadata/state/cursors/cursor_table.h"
 
 namespace walrus::cursors {
@@ -104,6 +105,7 @@ void GroupTable::execute(const GroupCall& call, GroupDone done) {
   const metadata::ViewPtr view = metadata_.view();
   const metadata::PartitionPtr partition = view->find_partition(context_->partition);
   if (!partition) return done(fail(ErrorCode::kTopicNotFound));
+  if (const Status status = check_no_heirs(*view, *partition, call); !status) return done(fail(status.error()));
   if (call.group == metadata::kSharedGroup) {
     if (call.is<verbs::Forget>()) return shared_->reset(partition->start(), std::move(done));
     if (!call.is<verbs::Read, verbs::Commit, verbs::Seek>()) {
@@ -142,6 +144,10 @@ bool GroupTable::means_kafka_group(const metadata::View& view, const metadata::P
     groups_.extract(open).mapped()->end();
     return call.of_kafka.value_or(true);
   }
+  // An inherited cursor is all that there is to delete, and one that has readers stays theirs.
+  const metadata::GroupInfo* const inherited =
+      call.is<verbs::Seek, verbs::Forget>() ? metadata::inherited_cursor(view, partition, call.group) : nullptr;
+  if (inherited != nullptr) return call.is<verbs::Seek>() && inherited->is_unread();
   if (call.of_kafka) return *call.of_kafka;
   if (!exists(call.group)) return true;
   const metadata::GroupInfo* const stored = view.groups(partition)->find(call.group);

@@ -8,6 +8,7 @@
 
 #include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/consumer_groups/group_configs.h"
+#include "metadata/state/consumer_groups/inherited_cursors.h"
 
 namespace walrus::cursors {
 
@@ -19,7 +20,12 @@ void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset 
     const metadata::ConsumerPosition* position = group->positions.find(partition);
     const bool has_offset = position != nullptr && position->has_offset();
     if (!has_offset && !group->reads_all_partitions_of(found->topic->id)) continue;
-    const Offset offset = has_offset ? position->offset : found->start();
+    const metadata::GroupInfo* const cursor = has_offset ? nullptr : metadata::inherited_cursor(view, *found, name);
+    Offset offset = has_offset ? position->offset : found->start();
+    if (cursor != nullptr) {
+      offset = std::max(offset, cursor->offset);
+      std::erase_if(rows, [&](const GroupRow& row) { return row.name == name; });
+    }
     rows.push_back({.name = name,
                     .offset = offset,
                     .committed = offset,
@@ -27,7 +33,7 @@ void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset 
                     .of_kafka = true,
                     .type = group->type != metadata::GroupType::kClassic ? name_of(group->type) : "",
                     .members = group->members,
-                    .has_offset = has_offset});
+                    .has_offset = has_offset || cursor != nullptr});
   }
 }
 
@@ -47,6 +53,14 @@ bool is_for_kafka_group(const metadata::View& view, PartitionId partition, const
   const metadata::PartitionPtr found = view.find_partition(partition);
   return found && group->type != metadata::GroupType::kShare &&
          std::ranges::binary_search(*group->topics, found->topic->id);
+}
+
+Status check_no_heirs(const metadata::View& view, const metadata::PartitionInfo& partition, const GroupCall& call) {
+  if (!call.is<verbs::Seek, verbs::Forget>() || metadata::inherited_cursor(view, partition, call.group) == nullptr)
+    return {};
+  const std::uint32_t members = metadata::find_consumer_group(view, call.group)->members;
+  if (members == 0) return {};
+  return fail(ErrorCode::kRefused, fmt::format("group {} has {} members", call.group, members));
 }
 
 std::optional<Offset> offset_needed_by_twin(const metadata::View& view, const metadata::PartitionInfo& partition,

@@ -15,7 +15,8 @@
 
 namespace walrus::cursors {
 
-/// A row for each consumer group that reads the partition, which has records up to `end`.
+/// A row for each consumer group that reads the partition, which has records up to `end`. It replaces the row of an
+/// inherited cursor.
 void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset end, GroupList& rows);
 
 /// If the row's group is a work queue, adds its type, and the number of members of its share group.
@@ -23,6 +24,9 @@ void add_queue_type(const metadata::View& view, const metadata::PartitionInfo& p
 
 /// The call names a consumer group that reads any partition of this partition's topic.
 bool is_for_kafka_group(const metadata::View& view, PartitionId partition, const GroupCall& call);
+
+/// kRefused if the call moves or deletes an inherited cursor while its consumer group has members.
+Status check_no_heirs(const metadata::View& view, const metadata::PartitionInfo& partition, const GroupCall& call);
 
 /// If the call deletes the cursor of twins, and the consumer group has no offset of its own in the partition: the
 /// cursor's offset, at which that group starts.

@@ -5,6 +5,7 @@
 #include "metadata/scan.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/consumer_groups/group_configs.h"
+#include "metadata/state/consumer_groups/inherited_cursors.h"
 
 namespace walrus::stats {
 namespace {
@@ -119,6 +120,7 @@ bool LedPartitions::add_text_groups(GroupRows& rows, const metadata::View& view,
   for (const auto& [name, group] : groups) {
     if (group.queue) row_of(rows, partition.topic->name, name, GroupFigures::QUEUE);
     if (partition.last().leader != self_ || !is_in_use(name, group, partition)) continue;
+    if (metadata::inherited_cursor(view, partition, name) != nullptr) continue;  // see add_kafka_group()
     any = true;
     GroupFigures& row =
         row_of(rows, partition.topic->name, name, group.queue ? GroupFigures::QUEUE : GroupFigures::CURSOR);
@@ -178,22 +180,38 @@ void LedPartitions::add_kafka_group(Sums& sums, const metadata::View& view, cons
     if (topic && is_share && group.members > 0) row_of(sums.text_groups, topic->name, name, kind);
     if (topic) topics[id].row = new_row(topic->name, name, GroupFigures::KAFKA);
   }
-  group.positions.each([&](const metadata::ConsumerPosition& position) {
-    const metadata::PartitionPtr partition = view.find_partition(position.partition);
-    if (!partition || !position.has_offset()) return;
+  const auto add_offset = [&](const metadata::PartitionPtr& partition, Offset offset) {
     GroupInTopic& in_topic = topics[partition->topic->id];
     ++in_topic.offsets;
     if (partition->last().leader != self_) return;
     sums.with_groups.insert(partition->id);
     const Offset end = end_of(*partition);
     in_topic.records += end - partition->start();
-    add_lag(in_topic.row, *partition, position.offset,
-            metadata::lag_of({.offset = position.offset}, partition->start(), end), group.members > 0);
+    add_lag(in_topic.row, *partition, offset, metadata::lag_of({.offset = offset}, partition->start(), end),
+            group.members > 0);
+  };
+  group.positions.each([&](const metadata::ConsumerPosition& position) {
+    const metadata::PartitionPtr partition = view.find_partition(position.partition);
+    if (partition && position.has_offset()) add_offset(partition, position.offset);
   });
   for (auto& [id, in_topic] : topics) {
     const metadata::TopicPtr topic = view.find_topic(id);
+    const bool inherits = in_topic.offsets == 0 && metadata::inherits_cursors(view, group, *topic);
+    for (std::uint32_t index = 0; inherits && index < topic->partitions; ++index) {
+      const metadata::PartitionPtr partition = view.find_partition(*topic, index);
+      if (const auto* cursor = metadata::heritable_cursor(view, *partition, name))
+        add_offset(partition, cursor->offset);
+    }
     if (in_topic.offsets < topic->partitions && group.reads_all_partitions_of(id)) {
-      add_partitions_without_offset(led_of(sums, view, *topic), group, in_topic);
+      const LedOfTopic& led = led_of(sums, view, *topic);
+      if (inherits && in_topic.offsets > 0) {
+        LedOfTopic rest = led;  // so that only partitions without a cursor get the age of their first record
+        std::erase_if(rest.with_records,
+                      [&](const auto& one) { return metadata::heritable_cursor(view, *one, name) != nullptr; });
+        add_partitions_without_offset(rest, group, in_topic);
+      } else {
+        add_partitions_without_offset(led, group, in_topic);
+      }
     }
     if (in_topic.row.partitions() > 0) sums.groups.add(std::move(in_topic.row));
   }

@@ -10,7 +10,9 @@ import time
 import urllib.request
 
 from confluent_kafka import Consumer, Producer, TopicPartition
+from kafka import KafkaAdminClient
 
+from kafka_versions import VersionsCase
 from node_case import WALRUS_CLI, NodeCase
 from nodes import Client, until
 
@@ -152,7 +154,7 @@ class Previews(SettingsCase):
         self.assertIn("up to 1 of 1", self.cli(node, "topic", "alter", "ahead", "retention.ms=5000", "--dry-run"))
 
 
-class GroupNames(SettingsCase):
+class GroupNames(SettingsCase, VersionsCase):
     def consumer(self, node):
         consumer = Consumer({"bootstrap.servers": f"127.0.0.1:{node.kafka_port}", "group.id": "billing", "log_level": 0})
         self.addCleanup(consumer.close)
@@ -161,6 +163,74 @@ class GroupNames(SettingsCase):
     def rows(self, node, topic="t"):
         rows = json.loads(self.cli(node, "group", "list", topic, "--json"))
         return [(row.get("kind", "cursor"), row["offset"]) for row in rows if row["group"] == "billing"]
+
+    def member(self, node, topic):
+        """Returns a consumer that has joined, and commits only when it is told to."""
+        consumer = Consumer({"bootstrap.servers": f"127.0.0.1:{node.kafka_port}", "group.id": "billing", "log_level": 0,
+                             "enable.auto.commit": False})
+        self.addCleanup(consumer.close)
+        consumer.subscribe([topic])
+        until(lambda: consumer.poll(0.1) or consumer.assignment(), "the consumer has joined")
+        return consumer
+
+    def offsets(self, node):
+        admin = KafkaAdminClient(bootstrap_servers=f"127.0.0.1:{node.kafka_port}", api_version=(2, 5, 0))
+        self.addCleanup(admin.close)
+        return {tuple(where): found.offset for where, found in admin.list_consumer_group_offsets("billing").items()}
+
+    def test_until_its_first_commit_a_consumer_group_has_the_offsets_of_the_cursor(self):
+        node = self.start("--http-api=full")
+        self.cli(node, "topic", "create", "t", "partitions=3")
+        for partition in range(3):
+            self.fill(node, f"t#{partition}", 10)
+        for group in ("billing", "modern"):
+            self.cli(node, "group", "reset", group, "-t", "t", "-p", "0", "--to", "latest")
+            self.cli(node, "group", "reset", group, "-t", "t", "-p", "1", "--to", "7")
+        consumer = self.member(node, "t")
+        beat = {"GroupId": "modern", "MemberId": "a", "RebalanceTimeoutMs": 60000, "SubscribedTopicNames": ["t"], "TopicPartitions": []}
+        until(lambda: self.client(node.kafka_port).ask("ConsumerGroupHeartbeat", 1, beat)["ErrorCode"] == 0, "a KIP-848 member has joined")
+
+        def lags():
+            series = http(node, "GET", "/metrics")
+            return sorted(re.findall(r'walrus_group_lag_records{topic="t",group="(\w+)",kind="(\w+)"[^}]*} (\d+)', series))
+
+        until(lambda: lags() == [("billing", "kafka", "13"), ("modern", "kafka", "13")], "each group has one lag")
+        listed = self.try_cli(node, "group", "list")
+        self.assertEqual(([row.split() for row in listed.stdout.splitlines()[1:4]], listed.stderr),
+                         ([["billing", "t", "kafka", "1", "13*"], ["modern", "t", "consumer", "1", "13*"], []], ""))
+        self.assertEqual(self.offsets(node), {("t", 0): 10, ("t", 1): 7})
+        for group, kind in ("billing", "kafka"), ("modern", "consumer"):
+            self.assertRegex(self.cli(node, "group", "describe", group), rf"kind +{kind}\n.*\nmembers +1\nlag +13\n")
+            for words in ("reset", group, "--to", "earliest"), ("delete", group), ("seek", "t", group, "0"), ("delete", "t", group):
+                self.assertIn("has 1 members", self.try_cli(node, "group", *words).stderr, words)
+        self.assertIn("OK", Client([node]).once("COMMIT t#1 billing 8").decode(), "the cursor's readers go on")
+        until(lambda: self.rows(node) == [("kafka", 10), ("kafka", 8), ("kafka", 0)], "the group has the cursor's new offset")
+        consumer.commit(offsets=[TopicPartition("t", 2, 1)], asynchronous=False)
+        self.assertEqual(self.offsets(node), {("t", 0): 10, ("t", 1): 8, ("t", 2): 1})
+
+    def test_a_reset_moves_the_consumer_group_in_a_topic_that_it_has_not_read(self):
+        node = self.start()
+        for topic in ("t", "stock", "early", "audit"):
+            self.fill(node, topic, 10)
+        self.cli(node, "group", "reset", "billing", "-t", "early", "--to", "1")
+        Client([node]).ask("COMMIT audit billing 2")
+        consumer = self.member(node, "t")
+        consumer.commit(offsets=[TopicPartition("t", 0, 5)], asynchronous=False)
+        self.assertRegex(self.cli(node, "group", "describe", "billing"), r"kind +kafka\n.*\nmembers +1\n")
+        for topic in ("stock", "early"):
+            self.assertIn("stop its consumers", self.try_cli(node, "group", "reset", "billing", "-t", topic, "--to", "latest").stderr)
+        self.assertIn("has 1 members", Client([node]).once("API POST /v1/topics/stock/groups/billing/seek?to=latest").decode())
+        plan = self.try_cli(node, "group", "reset", "billing", "-t", "t", "--to", "latest", "--dry-run")
+        self.assertEqual((plan.returncode, "Records skipped: 5." in plan.stdout, "stop its consumers" in plan.stderr), (0, True, True))
+        Client([node]).ask("SEEK audit billing 3")
+        self.assertEqual((self.rows(node, "stock"), self.offsets(node)), ([], {("t", 0): 5}))
+
+        consumer.close()
+        until(lambda: re.search(r"members +0", self.cli(node, "group", "describe", "billing")), "the consumer has left")
+        for topic in ("stock", "early", "audit"):
+            self.cli(node, "group", "reset", "billing", "-t", topic, "--to", "9")
+        self.assertEqual(self.offsets(node), {("t", 0): 5, ("stock", 0): 9, ("early", 0): 9})
+        self.assertEqual([self.rows(node, topic) for topic in ("early", "audit")], [[("kafka", 9)], [("cursor", 9)]])
 
     def test_a_consumer_group_takes_over_the_cursor_of_its_name(self):
         node = self.start()

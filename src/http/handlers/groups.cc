@@ -93,6 +93,22 @@ Result<cursors::GroupCall> call_for(const Exchange& exchange, const Standings& s
   return call;
 }
 
+/// The consumer group that a seek moves although it has no standings: one name is one group, in any topic. Null if
+/// there is none, or if it would replace a cursor or work queue that has readers.
+metadata::ConsumerGroupPtr group_to_extend(const Exchange& exchange, const metadata::TopicInfo& of_topic) {
+  const metadata::ViewPtr view = exchange.context.metadata.view();
+  metadata::ConsumerGroupPtr group = metadata::find_consumer_group(*view, exchange.name);
+  const metadata::TopicPtr topic = view->find_topic(of_topic.id);
+  if (!group || !topic || group->type == metadata::GroupType::kShare || exchange.name == metadata::kSharedGroup ||
+      !view->has(metadata::Feature::kOneGroupName)) {
+    return nullptr;
+  }
+  for (std::uint32_t index = 0; index < topic->partitions; ++index) {
+    if (!view->groups(*view->find_partition(*topic, index))->get(exchange.name).is_unread()) return nullptr;
+  }
+  return group;
+}
+
 std::unexpected<Error> no_such_group() { return fail(ErrorCode::kNotFound, "the topic has no group of this name"); }
 
 /// The group's row. For a group of Kafka clients it includes the state, which is derived from the stored members.
@@ -276,19 +292,29 @@ Handled delete_group(Exchange& exchange) {
 
 Handled seek_group(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const bool dry_run, exchange.parameters.flag("dry_run"));
+  WALRUS_CO_ASSIGN(const bool despite_members, exchange.parameters.flag("despite_members"));
+  if (despite_members && !dry_run) co_return fail(ErrorCode::kInvalidArgument, "despite_members needs dry_run");
   WALRUS_CO_ASSIGN(Partitions partitions, co_await chosen_partitions(exchange));
   WALRUS_CO_ASSIGN(const std::optional<bool> kind, chosen_kind(exchange));
   const Standings standings = co_await find_standings(exchange, partitions, kind);
   if (standings.error) co_return fail(*standings.error);
-  if (kind && standings.known.empty()) co_return no_such_group();
-  WALRUS_CO_ASSIGN(const cursors::GroupCall call, call_for(exchange, standings, verbs::Seek{}));
-  if (!standings.known.empty() && standings.known.front().is_kafka) {
+  const bool is_kafka = !standings.known.empty() && standings.known.front().is_kafka;
+  const metadata::ConsumerGroupPtr extended =
+      !is_kafka && kind.value_or(true) ? group_to_extend(exchange, *partitions.front()->topic) : nullptr;
+  if (kind && standings.known.empty() && !extended) co_return no_such_group();
+  WALRUS_CO_ASSIGN(cursors::GroupCall call, call_for(exchange, standings, verbs::Seek{}));
+  std::uint32_t members = 0;
+  if (extended) {
+    call.of_kafka = true;
+    members = extended->members;
+  } else if (is_kafka) {
     // A Kafka group gets no offsets in partitions that its consumers have left out.
     partitions = partitions_of(standings.known);
-    if (const std::uint32_t members = standings.known.front().members; dry_run && members > 0) {
-      co_return fail(ErrorCode::kRefused,
-                     fmt::format("group {} has {} members: stop its consumers first", exchange.name, members));
-    }
+    members = standings.known.front().members;
+  }
+  if (dry_run && members > 0 && !despite_members) {
+    co_return fail(ErrorCode::kRefused,
+                   fmt::format("group {} has {} members: stop its consumers first", exchange.name, members));
   }
   WALRUS_CO_ASSIGN(const std::vector<Offset> targets, co_await resolve_parameter(exchange, partitions, "to"));
   std::vector<Result<cursors::GroupResponse>> results(partitions.size());
@@ -311,6 +337,7 @@ Handled seek_group(Exchange& exchange) {
   if (audit) audit->set_outcome(outcomes.status());
   Json json{{"again", again}, {"skipped", skipped}};
   if (standings.known.empty()) json["creates"] = true;
+  if (dry_run && members > 0) json["members"] = members;
   co_return outcomes.response(std::move(json));
 }
 

@@ -11,6 +11,7 @@
 #include "cursors/kafka_groups.h"
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
+#include "metadata/state/consumer_groups/inherited_cursors.h"
 #include "metadata/state/nodes/health.h"
 
 namespace walrus::http {
@@ -32,6 +33,7 @@ Json positions_json(const Exchange& exchange, const metadata::View& view, const 
   Json rows = Json::array();
   for (const auto& [name, group] : *view.groups(partition)) {
     if (!stats::is_in_use(name, group, partition) || !call.may_see_group(name)) continue;
+    if (metadata::inherited_cursor(view, partition, name) != nullptr) continue;
     rows.push_back({{"name", name}, {"kind", group.queue ? "queue" : "cursor"}, {"offset", group.offset.value()}});
   }
   cursors::GroupList of_kafka;

@@ -14,6 +14,7 @@
 #include "kafka/partitions.h"
 #include "metadata/await_barrier.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/consumer_groups/inherited_cursors.h"
 
 namespace walrus::kafka {
 namespace {
@@ -58,7 +59,7 @@ OffsetFetchResponse::Partition fetched(const metadata::ConsumerPosition& positio
 
 /// All offsets of the group that the caller may see.
 std::vector<OffsetFetchResponse::Topic> all_offsets(const Caller& caller, const metadata::View& view,
-                                                    const metadata::ConsumerGroup& group) {
+                                                    std::string_view group_name, const metadata::ConsumerGroup& group) {
   std::map<std::string_view, OffsetFetchResponse::Topic> by_name;
   group.positions.each([&](const metadata::ConsumerPosition& position) {
     const metadata::PartitionPtr partition = view.find_partition(position.partition);
@@ -66,6 +67,16 @@ std::vector<OffsetFetchResponse::Topic> all_offsets(const Caller& caller, const 
     by_name[partition->topic->name].partitions.push_back(
         fetched(position, static_cast<std::int32_t>(partition->index)));
   });
+  for (const PartitionId id : *group.topics) {
+    const metadata::TopicPtr topic = view.find_topic(id);
+    if (!topic || by_name.contains(topic->name) || !metadata::inherits_cursors(view, group, *topic)) continue;
+    for (std::uint32_t index = 0; index < topic->partitions; ++index) {
+      const auto* const cursor = metadata::heritable_cursor(view, *view.find_partition(*topic, index), group_name);
+      if (cursor == nullptr) continue;
+      by_name[topic->name].partitions.push_back(
+          {.partition = static_cast<std::int32_t>(index), .offset = static_cast<std::int64_t>(cursor->offset.value())});
+    }
+  }
   std::vector<OffsetFetchResponse::Topic> topics;
   for (auto& [name, topic] : by_name) {
     if (!caller.may(Operation::kDescribe, metadata::Resource::kTopic, name)) continue;
@@ -97,7 +108,7 @@ void fetch_offsets(const Caller& caller, const metadata::View& view, const Offse
   const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, group_request.name);
   if (!group_request.topics) {
     if (group != nullptr && group_response.error == KafkaError::kNone) {
-      group_response.topics = all_offsets(caller, view, *group);
+      group_response.topics = all_offsets(caller, view, group_request.name, *group);
     }
     return;
   }
