@@ -40,6 +40,7 @@ std::string topics_json(const admin::TopicPage& page) {
                     {"sealed_bytes", bytes},
                     {"copies_up", copies_up}});
     if (topic->partitions > 1) list.back()["partitions"] = topic->partitions;
+    if (topic->deleted_at != 0) list.back()["being_deleted"] = true;
   }
   const Json total = page.total ? Json(*page.total) : Json(nullptr);
   return api::json_text({{"topics", std::move(list)}, {"more", page.more}, {"total", total}});
