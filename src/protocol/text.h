@@ -151,7 +151,7 @@ struct Request {
   std::string_view topic;
   /// For a write: the whole record; for MPUT: its records (record.h). For API, AUTH, DEFAULTS, MIRROR, MIRRORS, PREVIEW
   /// and the verbs about users: all that follows the verb, or the user. For REGISTER, CREATE and ALTER: their options,
-  /// if a Kafka config is among them.
+  /// if a Kafka config is among them. For RESTORE: its settings.
   std::string_view payload;
   std::string_view name = {};  ///< of the group, producer or user; TOPICS: list only the topics after this one
   Arguments arguments = {};

@@ -79,7 +79,8 @@ enum class Feature : std::uint8_t {
   kSavedDeletions = 14,   ///< the deletion of a topic can wait for a checkpoint (ADR 83)
   kBacklogAges = 14,      ///< mirrored partitions remember which records their source had at first
   kKeptRetention = 15,    ///< a migrated topic's default at creation is no shorter than a retention that it has not set
-  kCancelledDeletions = 15,  ///< a deletion that waits for a checkpoint can be cancelled
+  kCancelledDeletions = 15,    ///< a deletion that waits for a checkpoint can be cancelled
+  kRestoredSharedCursor = 15,  ///< an unused shared cursor goes back when a trim is undone
 };
 
 constexpr std::uint32_t level_of(Feature feature) { return static_cast<std::uint32_t>(feature); }

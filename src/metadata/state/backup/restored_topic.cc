@@ -144,7 +144,7 @@ Status adopt_offsets(Draft& draft, Version index, NewIds& ids, const Snapshot::C
 
 bool shared_cursor_follows_start(const View& view, const PartitionInfo& partition, Offset start) {
   const GroupInfo shared = view.groups(partition)->get(kSharedGroup);
-  return view.has(Feature::kCancelledDeletions) && shared.active_minutes == 0 && shared.offset <= start;
+  return view.has(Feature::kRestoredSharedCursor) && shared.active_minutes == 0 && shared.offset <= start;
 }
 
 Status stage_restored_piece(Draft& draft, const ChangeBackup::RestorePiece& piece) {
