@@ -85,7 +85,8 @@ class Restores(DirectoryCase):
         self.restore("t", *at, "--as", "x", "retention_ms=2d", "retention.bytes=")
         self.again(self.server, "--bucket", self.bucket)
         settings = self.settings("x")
-        self.assertEqual((settings["retention.ms"], settings["retention.bytes"], settings["walrus.segment.records"]), ("172800000", "-1", "5"))
+        self.assertEqual((settings["retention.ms"], settings["retention.bytes"], settings["walrus.segment.records"]),
+                         ("172800000", "-1", "5"))
 
     def test_a_missing_checkpoint_is_not_replaced_by_another(self):
         first = self.checkpoint()
@@ -110,7 +111,8 @@ class Restores(DirectoryCase):
         for topic in ("t", "used", "open"):
             self.do("topic", "trim", topic, "--before", "17", "--yes")
             time.sleep(0.3)  # the leader stores the cursor that the trim has moved
-            self.assertEqual(self.restore(topic, "--at", before).stdout, f"restored 17 records at the start of {topic}, which keeps all its later ones\n")
+            self.assertEqual(self.restore(topic, "--at", before).stdout,
+                             f"restored 17 records at the start of {topic}, which keeps all its later ones\n")
             self.assertEqual(client.values(topic), list(range(20)))
         slowly(lambda: self.state()["committed_cursor"] == 0, "the cursor goes back")
         self.assertNotIn("_shared", self.do("topic", "delete", "t", "--dry-run"))
