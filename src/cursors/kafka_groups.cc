@@ -56,11 +56,14 @@ bool is_for_kafka_group(const metadata::View& view, PartitionId partition, const
 }
 
 Status check_no_heirs(const metadata::View& view, const metadata::PartitionInfo& partition, const GroupCall& call) {
-  if (!call.is<verbs::Seek, verbs::Forget>() || metadata::inherited_cursor(view, partition, call.group) == nullptr)
-    return {};
+  const metadata::GroupInfo* const cursor = metadata::inherited_cursor(view, partition, call.group);
+  const bool moves = call.is<verbs::Seek, verbs::Forget>();
+  // A cursor that had readers before the consumers joined stays theirs. One that was only positioned gets none.
+  if (cursor == nullptr || (!moves && !cursor->is_unread())) return {};
   const std::uint32_t members = metadata::find_consumer_group(view, call.group)->members;
   if (members == 0) return {};
-  return fail(ErrorCode::kRefused, fmt::format("group {} has {} members", call.group, members));
+  return fail(ErrorCode::kRefused, fmt::format("group {} has {} members{}", call.group, members,
+                                               moves ? "" : ": only these Kafka clients read with it"));
 }
 
 std::optional<Offset> offset_needed_by_twin(const metadata::View& view, const metadata::PartitionInfo& partition,

@@ -25,7 +25,7 @@ void add_queue_type(const metadata::View& view, const metadata::PartitionInfo& p
 /// The call names a consumer group that reads any partition of this partition's topic.
 bool is_for_kafka_group(const metadata::View& view, PartitionId partition, const GroupCall& call);
 
-/// kRefused if the call moves or deletes an inherited cursor while its consumer group has members.
+/// kRefused if the call moves, deletes or begins to read an inherited cursor while its consumer group has members.
 Status check_no_heirs(const metadata::View& view, const metadata::PartitionInfo& partition, const GroupCall& call);
 
 /// If the call deletes the cursor of twins, and the consumer group has no offset of its own in the partition: the

@@ -185,7 +185,8 @@ class GroupNames(SettingsCase, VersionsCase):
             self.fill(node, f"t#{partition}", 10)
         for group in ("billing", "modern"):
             self.cli(node, "group", "reset", group, "-t", "t", "-p", "0", "--to", "latest")
-            self.cli(node, "group", "reset", group, "-t", "t", "-p", "1", "--to", "7")
+            self.cli(node, "group", "reset", group, "-t", "t", "-p", "1", "--to", "6" if group == "billing" else "7")
+        Client([node]).ask("COMMIT t#1 billing 7")
         consumer = self.member(node, "t")
         beat = {"GroupId": "modern", "MemberId": "a", "RebalanceTimeoutMs": 60000, "SubscribedTopicNames": ["t"], "TopicPartitions": []}
         until(lambda: self.client(node.kafka_port).ask("ConsumerGroupHeartbeat", 1, beat)["ErrorCode"] == 0, "a KIP-848 member has joined")
@@ -203,6 +204,8 @@ class GroupNames(SettingsCase, VersionsCase):
             self.assertRegex(self.cli(node, "group", "describe", group), rf"kind +{kind}\n.*\nmembers +1\nlag +13\n")
             for words in ("reset", group, "--to", "earliest"), ("delete", group), ("seek", "t", group, "0"), ("delete", "t", group):
                 self.assertIn("has 1 members", self.try_cli(node, "group", *words).stderr, words)
+        self.assertIn("has 1 members", self.try_cli(node, "consume", "t#1", "--group", "modern", "--max", "1").stderr)
+        self.assertIn("has 1 members", Client([node]).once("COMMIT t#0 billing 3").decode(), "nobody has read with this cursor")
         self.assertIn("OK", Client([node]).once("COMMIT t#1 billing 8").decode(), "the cursor's readers go on")
         until(lambda: self.rows(node) == [("kafka", 10), ("kafka", 8), ("kafka", 0)], "the group has the cursor's new offset")
         consumer.commit(offsets=[TopicPartition("t", 2, 1)], asynchronous=False)
