@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -39,6 +40,8 @@ constexpr OriginHeaders kOrigins[] = {{"__dlq.errors.", "topic", "partition"},  
                                       {"__connect.errors.", "topic", "partition"},  // Kafka Connect
                                       {"__streams.errors.", "topic", "partition"},  // Kafka Streams
                                       {"kafka_dlt-", "original-topic", "original-partition"}};  // Spring
+
+constexpr std::size_t kMaxMissingTopics = 10'000;
 
 struct Letter {
   client::ProducerRecord record;  ///< without the headers of its origin
@@ -125,7 +128,7 @@ class Redrive {
   client::Connection& connection() { return connection_; }
   std::uint64_t without_origin() const { return without_origin_; }
   std::string without_origin_text() const {
-    return fmt::format("records whose headers name no other topic as their origin: {}, the first at {}",
+    return fmt::format("records whose headers name no other existing topic as their origin: {}, the first at {}",
                        with_commas(without_origin_), first_without_origin_);
   }
 
@@ -182,10 +185,21 @@ class Redrive {
     return topic == options_.topic || options_.topic.starts_with(topic + "#");
   }
 
+  /// False if the topic does not exist. Other errors are left to addressed_letter().
+  bool may_exist(const std::string& topic) {
+    if (targets_.contains(topic)) return true;
+    if (missing_.contains(topic)) return false;
+    const auto described = ask(connection_, "DESCRIBE " + topic);
+    if (described || !is_not_found(described.error())) return true;
+    if (missing_.size() < kMaxMissingTopics) missing_.insert(topic);
+    return false;
+  }
+
   /// The letter's topic is empty if it has nowhere to go.
   client::Result<Letter> addressed_letter(const Range& range, const client::Record& record) {
     Letter letter = letter_of(record);
-    const bool has_origin = client::check_topic(letter.topic) && !is_source(letter.topic);
+    const bool has_origin =
+        options_.to.empty() && client::check_topic(letter.topic) && !is_source(letter.topic) && may_exist(letter.topic);
     const std::string to = !options_.to.empty() ? options_.to : has_origin ? letter.topic : options_.fallback;
     if (std::exchange(letter.topic, to) != to) letter.partition.reset();
     if (to.empty()) {
@@ -232,6 +246,7 @@ class Redrive {
   client::Producer producer_;
   std::vector<Range> ranges_;
   std::map<std::string, Target> targets_;
+  std::set<std::string> missing_;  ///< origins that do not exist
   std::uint64_t without_origin_ = 0;
   std::string first_without_origin_;
 };

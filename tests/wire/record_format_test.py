@@ -320,3 +320,9 @@ class DeadLetters(RecordCase):
         self.assertEqual((skipped.returncode, skipped.stdout), (0, "records sent to mail: 1\n"))
         self.assertIn("offset 1 of partition 1", skipped.stderr)
         self.assertEqual(self.redrive(), {})
+
+        orphan = record(b"orphan", None, [("__dlq.errors.topic", b"gone")])
+        for choice, sent in (["--fallback-to", "other"], {"mail": 1, "other": 1}), (["--skip-without-origin"], {"mail": 1}):
+            self.write("dead", [orphan, record(b"third", None, [("__dlq.errors.topic", b"mail")])])
+            self.assertIn("no other existing topic", self.refusal("redrive", "dead"))
+            self.assertEqual(self.redrive(*choice), sent)
