@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -25,22 +26,28 @@ OrderedJson kind_parameter(const GroupCommandOptions& options) {
   return options.kind.empty() ? OrderedJson::object() : OrderedJson{{"kind", options.kind}};
 }
 
-client::Result<GroupTopics> read_group(client::Connection& connection, const GroupCommandOptions& options) {
+struct FoundGroup {
+  GroupTopics topics;
+  bool is_whole_kafka_group = false;  ///< a group of Kafka clients is meant, and not only some of its topics
+};
+
+client::Result<FoundGroup> read_group(client::Connection& connection, const GroupCommandOptions& options) {
+  FoundGroup found;
   std::vector<std::string> names = options.topics;
   if (names.empty()) {
     const auto listed = call_api(connection, "GET", api_path({"groups", options.group}));
     if (!listed && !is_not_found(listed.error())) return std::unexpected(listed.error());
     if (listed) names = listed->at("topics");
+    found.is_whole_kafka_group = listed && listed->value("is_kafka", false) && options.kind != "cursor";
   }
-  GroupTopics topics;
   for (const std::string& name : names) {
     auto group =
         call_api(connection, "GET", api_path({"topics", name, "groups", options.group}), kind_parameter(options));
     if (!group && !group.error().text.starts_with("not found")) return std::unexpected(group.error());
     const bool is_created = options.action == GroupCommandOptions::Action::kSeek && !options.topics.empty();
-    if (group || is_created) topics.emplace_back(name, std::move(group).value_or(OrderedJson()));
+    if (group || is_created) found.topics.emplace_back(name, std::move(group).value_or(OrderedJson()));
   }
-  return topics;
+  return found;
 }
 
 std::string members_table(const GroupTopics& topics) {
@@ -118,6 +125,10 @@ client::Result<OrderedJson> reset_in_topic(client::Connection& connection, const
     if (auto planned = call_api(connection, "POST", path, parameters)) moved = std::move(planned);
   }
   if (moved) (*moved)["topic"] = topic.first;
+  constexpr std::string_view kAdvice = "choose a partition";
+  if (const std::size_t at = moved ? std::string::npos : moved.error().text.find(kAdvice); at != std::string::npos) {
+    moved.error().text.insert(at + kAdvice.size(), " with --partition");
+  }
   return moved;
 }
 
@@ -183,9 +194,9 @@ ExitStatus reset_group(client::Connection& connection, const GroupTopics& topics
   return print_resets(resets, options);
 }
 
-ExitStatus delete_group(client::Connection& connection, const GroupTopics& topics, const GroupCommandOptions& options) {
+ExitStatus delete_group(client::Connection& connection, const FoundGroup& found, const GroupCommandOptions& options) {
   std::vector<Change> changes;
-  for (const auto& [topic, group] : topics) {
+  for (const auto& [topic, group] : found.topics) {
     const auto deleted =
         call_api(connection, "DELETE", api_path({"topics", topic, "groups", options.group}), kind_parameter(options));
     if (!deleted || !deleted->is_null()) {
@@ -197,6 +208,14 @@ ExitStatus delete_group(client::Connection& connection, const GroupTopics& topic
                        fmt::format("group {} in {}", options.group, topic),
                        {{"offsets", shifted_offsets(group, 0), ""}}});
   }
+  if (found.is_whole_kafka_group) {
+    const auto deleted = call_api(connection, "DELETE", api_path({"groups", options.group}));
+    if (!deleted && !is_not_found(deleted.error())) {
+      if (!changes.empty()) print_changes(changes, options.json, {});
+      return report(deleted.error(), RequestKind::kOther, {});
+    }
+    if (deleted) changes.push_back({Change::Kind::kDeleted, "group " + options.group});
+  }
   return print_changes(changes, options.json, "there is no such group");
 }
 
@@ -204,25 +223,26 @@ ExitStatus delete_group(client::Connection& connection, const GroupTopics& topic
 
 ExitStatus run_group_across_topics(client::Connection& connection, const GroupCommandOptions& options) {
   using Action = GroupCommandOptions::Action;
-  const auto topics = read_group(connection, options);
-  if (!topics) return report(topics.error(), RequestKind::kOther, {});
-  if (topics->empty() && !options.if_exists) {
+  const auto found = read_group(connection, options);
+  if (!found) return report(found.error(), RequestKind::kOther, {});
+  const GroupTopics& topics = found->topics;
+  if (topics.empty() && !options.if_exists && !(options.action == Action::kDelete && found->is_whole_kafka_group)) {
     return report(ExitStatus::kRefused,
                   fmt::format("no group {} reads {}. {}", options.group,
                               options.topics.empty() ? "any topic that you may see" : "that topic",
                               options.action == Action::kSeek ? "To position a new group, give --topic"
                                                               : "All groups: walrus-cli group list"));
   }
-  for (const auto& [topic, group] : *topics) {
+  for (const auto& [topic, group] : topics) {
     if (!group.contains("has_twin") || !options.kind.empty()) continue;
     print_error(fmt::format(
         "in {}, a cursor and a group of Kafka clients have this name: choose with --kind cursor or --kind kafka",
         topic));
     if (options.action != Action::kDescribe) return ExitStatus::kRefused;
   }
-  if (options.action == Action::kDescribe) return describe_group(*topics, options);
-  return options.action == Action::kSeek ? reset_group(connection, *topics, options)
-                                         : delete_group(connection, *topics, options);
+  if (options.action == Action::kDescribe) return describe_group(topics, options);
+  return options.action == Action::kSeek ? reset_group(connection, topics, options)
+                                         : delete_group(connection, *found, options);
 }
 
 }  // namespace walrus::cli

@@ -40,6 +40,14 @@ CLI::App* add_group_command(CLI::App& group, GroupCommandOptions& options, Group
   });
 }
 
+/// Returns what is wrong with the text. The node checks a list of offsets, such as 0:12,1:40.
+std::string normalize_reset_target(std::string& text) {
+  if (text.contains(':') && text.find_first_not_of("0123456789:,") == std::string::npos) return {};
+  const client::Result<std::string> parsed = parse_position(text);
+  if (parsed) text = *parsed;
+  return parsed ? std::string() : parsed.error().text;
+}
+
 void add_setting_flags(CLI::App* command, TopicCommandOptions& options) {
   command->add_option(
       "settings", options.options,
@@ -85,7 +93,12 @@ void add_group_commands(CLI::App& app, CommandLine& line) {
                     "print a group's offsets, lag and members, in all its topics");
   auto* reset = add_group_command(*group, options, GroupAction::kSeek, "reset",
                                   "move a group whose consumers are stopped; with --topic, also a new one");
-  auto* to = add_position(reset, "--to", options.position, "where it goes on");
+  auto* to = reset
+                 ->add_option("--to", options.position,
+                              std::string("where it goes on: ") + kPositionHelp +
+                                  "; or an offset for each partition, as in 0:12,1:40")
+                 ->type_name("POSITION")
+                 ->transform(CLI::Validator(normalize_reset_target, ""));
   reset->add_option("--shift", options.shift, "or by how many offsets: 1 skips a record, -10 repeats ten")
       ->excludes(to);
   reset->add_option("--partition,-p", options.partition, "only in this partition");

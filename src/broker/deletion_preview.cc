@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <tuple>
@@ -93,8 +94,16 @@ io::Flow<std::optional<Loss>> find_loss(PartitionReader& reader, metadata::Parti
   co_return Loss{.start = start, .before = std::clamp(before, start, end), .end = end};
 }
 
+/// A cursor arises in a partition at its first use there, so it has yet to read the partitions that lack it.
+void add_cursor_names(const admin::Call& call, const metadata::Groups& groups, std::set<std::string>& names) {
+  for (const auto& [name, cursor] : groups) {
+    if (names.size() >= DeletionPreview::kMaxListedGroups) return;
+    if (name != metadata::kSharedGroup && !cursor.of_share_group() && call.may_see_group(name)) names.insert(name);
+  }
+}
+
 void add_loss(const admin::Call& call, const metadata::View& view, const metadata::PartitionInfo& partition,
-              const Loss& loss, DeletionPreview::Topic& to) {
+              const Loss& loss, const std::set<std::string>& cursors_of_topic, DeletionPreview::Topic& to) {
   to.records += loss.before - loss.start;
   to.of_records += loss.end - loss.start;
   std::map<std::string, Offset> offsets;  // twins count once
@@ -108,6 +117,7 @@ void add_loss(const admin::Call& call, const metadata::View& view, const metadat
   cursors::GroupList of_kafka;
   cursors::add_kafka_groups(view, partition.id, loss.end, of_kafka);
   for (const cursors::GroupRow& group : of_kafka) add_group(group.name, group.offset);
+  for (const std::string& name : cursors_of_topic) offsets.try_emplace(name, loss.start);
   for (const auto& [name, offset] : offsets) {
     const bool has_room = to.unread.size() < DeletionPreview::kMaxListedGroups || to.unread.contains(name);
     if (offset < loss.before && has_room && call.may_see_group(name)) to.unread[name] += loss.before - offset;
@@ -121,11 +131,14 @@ io::Flow<DeletionPreview> preview_deletions(PartitionReader& reader, admin::Call
   const metadata::ViewPtr view = call.metadata.view();
   std::vector<DeletionPreview::Topic> topics;
   std::vector<std::pair<std::size_t, metadata::PartitionPtr>> partitions;  // with the index of their deletion
+  std::vector<std::set<std::string>> cursor_names;                         // of each topic
   for (const admin::PlannedDeletion& deletion : deletions) {
+    cursor_names.emplace_back();
     DeletionPreview::Topic& topic = topics.emplace_back(
         DeletionPreview::Topic{.name = deletion.topic->name, .begins_compaction = deletion.begins_compaction});
     for (std::uint32_t index = 0; index < deletion.topic->partitions; ++index) {
       metadata::PartitionPtr partition = view->find_partition(*deletion.topic, index);
+      if (partition) add_cursor_names(call, *view->groups(*partition), cursor_names.back());
       if (!partition || deletion.partition.value_or(index) != index) continue;
       if (metadata::is_available(*view, *partition)) {
         partitions.emplace_back(topics.size() - 1, std::move(partition));
@@ -139,7 +152,8 @@ io::Flow<DeletionPreview> preview_deletions(PartitionReader& reader, admin::Call
     const auto find = [&](std::size_t i) { return find_loss(reader, some[i].second, deletions[some[i].first], loop); };
     const auto losses = co_await io::when_all<std::optional<Loss>>(some.size(), find);
     for (std::size_t i = 0; i < some.size(); ++i) {
-      if (losses[i]) add_loss(call, *view, *some[i].second, *losses[i], topics[some[i].first]);
+      if (losses[i])
+        add_loss(call, *view, *some[i].second, *losses[i], cursor_names[some[i].first], topics[some[i].first]);
       if (!losses[i]) ++topics[some[i].first].uncounted_partitions;
     }
   }

@@ -63,6 +63,7 @@ constexpr Route kRoutes[] = {
     {"POST", "/v1/producers/{producer}", register_producer, kFull, Action::kRegisterProducer},
     {"GET", "/v1/groups", list_groups, kStatus, kLoginOnly, "q topic sort skip max"},
     {"GET", "/v1/groups/{group}", list_topics_of_group, kStatus, kLoginOnly},
+    {"DELETE", "/v1/groups/{group}", delete_kafka_group, kFull, kLoginOnly},
     {"GET", "/v1/topics/{topic}/groups/{group}", get_group, kStatus, Action::kDescribeTopic, "kind"},
     {"PUT", "/v1/topics/{topic}/groups/{group}", configure_queue, kFull, Action::kReadInGroup,
      "partition visible tries delay inflight dead"},

@@ -1,7 +1,7 @@
 """Cursors, work queues and Kafka's consumer groups."""
 
 from api_case import ApiCase, values
-from kafka import KafkaConsumer, OffsetAndMetadata, TopicPartition
+from kafka import KafkaAdminClient, KafkaConsumer, OffsetAndMetadata, TopicPartition
 from kafka.protocol.group import JoinGroupRequest
 from nodes import until
 
@@ -73,9 +73,18 @@ class Groups(ApiCase):
         self.assertEqual([api(f"GET /groups/{name}")["topics"] for name in "gh"], [["t"], ["u"]])
         self.refused(api.send("GET /groups/missing"), 404, "no group")
         self.refused(api.send(f"POST {GROUP}/seek", to=0), 409, "member")
+        self.refused(api.send("DELETE /groups/g"), 409, "member")
         consumer.close()
         until(lambda: api.send(f"POST {GROUP}/seek", to=0).status == 200, "the member has left")
         self.assertEqual(api(f"GET {GROUP}", kind="kafka")["lag_records"], 4)
+        api(f"DELETE {GROUP}")
+        admin = KafkaAdminClient(bootstrap_servers=f"127.0.0.1:{api.node.kafka_port}", api_version=(2, 5, 0))
+        self.addCleanup(admin.close)
+        self.assertEqual(admin.list_consumer_groups(), [("g", "consumer")])
+        self.assertIn("deleted group g", self.cli(api.node, "group", "delete", "g"))
+        self.assertEqual(admin.list_consumer_groups(), [])
+        for name in "gh":
+            self.refused(api.send(f"DELETE /groups/{name}"), 404, "no group of Kafka clients")
 
     def test_partitions_without_a_commit_count_as_lag_everywhere(self):
         api = self.api

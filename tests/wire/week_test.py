@@ -100,6 +100,17 @@ class Week(NodeCase):
         self.refusal("group reset billing --topic orders --to 1798843085000")
         self.assertIn("payments", self.say("group rm billing"))
         self.assertIn("no group billing", self.refusal("group describe billing"))
+        self.assertIn("no group billing", self.refusal("group rm billing"), "the Kafka group is gone, too")
+
+    def test_a_cursor_counts_all_partitions_and_its_deletion_can_be_undone(self):
+        self.fill("orders", partitions=3)
+        self.say("group reset billing --topic orders --partition 1 --to 4")
+        self.assertRegex(self.say("group describe billing"), r"(?s)lag +26\n.*orders +0 +- +10 +10\n")
+        self.assertIn("billing has not read 26 of them", self.say("topic alter orders retention.ms=0 --dry-run"))
+        self.assertIn("with --partition", self.try_cli(self.one, *"group reset billing --to 5".split()).stderr)
+        self.assertIn("0:0,1:4,2:0", self.say("group delete billing"))
+        self.say("group reset billing --topic orders --to 0:0,1:4,2:0")
+        self.assertEqual(self.offsets("billing"), {("orders", 0): 0, ("orders", 1): 4, ("orders", 2): 0})
 
     def test_quotas_and_acls_say_what_has_changed(self):
         self.assertIn("10000000", self.say("quota set user=ann client-id=app producer_byte_rate=10MB"))

@@ -37,6 +37,7 @@ struct Standing {
 
 struct Standings {
   std::vector<Standing> known = {};
+  std::vector<Standing> unread = {};           // for each listed partition: the standing of a cursor that is not there
   std::vector<std::uint32_t> unanswered = {};  // partitions whose groups could not be listed
   std::optional<Error> error = {};             // the error of the first unanswered partition
   bool has_twin = false;                       // `known` leaves out a group of the same name and the other kind
@@ -59,6 +60,10 @@ io::Flow<Standings> find_standings(Exchange& exchange, const Partitions& partiti
         continue;
       }
       for (const cursors::GroupRow& row : listings[i]->groups) {
+        if (row.name == metadata::kSharedGroup) {
+          found.unread.push_back(
+              {.partition = some[i], .offset = some[i]->start(), .end = row.end, .has_offset = false});
+        }
         if (row.name != exchange.name) continue;
         found.known.push_back({.partition = some[i],
                                .is_kafka = row.of_kafka,
@@ -73,6 +78,19 @@ io::Flow<Standings> find_standings(Exchange& exchange, const Partitions& partiti
   const bool has_others = std::erase_if(found.known, [&](const Standing& one) { return one.is_kafka != of_kafka; }) > 0;
   found.has_twin = has_others && !found.known.empty();
   co_return found;
+}
+
+/// A cursor arises in a partition at its first use there, and then reads from the start.
+std::vector<Standing> with_unread_partitions(const metadata::View& view, const std::string& name, Standings standings) {
+  const auto starts_elsewhere = [&](const Standing& one) {
+    return one.is_kafka || view.groups(*one.partition)->get(name).of_share_group();
+  };
+  if (standings.known.empty() || std::ranges::any_of(standings.known, starts_elsewhere)) return standings.known;
+  auto known = standings.known.begin();  // both lists are in the order of the partitions
+  for (Standing& one : standings.unread) {
+    if (known != standings.known.end() && known->partition == one.partition) one = *known++;
+  }
+  return standings.unread;
 }
 
 /// What `kind=` says: whether a group of Kafka clients is meant.
@@ -234,7 +252,29 @@ Handled list_topics_of_group(Exchange& exchange) {
   if (!call.may_see_group(exchange.name) || (topics.empty() && !of_kafka)) {
     co_return fail(ErrorCode::kNotFound, "there is no group of this name");
   }
-  co_return json_response({{"name", exchange.name}, {"topics", topics}});
+  co_return json_response({{"name", exchange.name}, {"topics", topics}, {"is_kafka", of_kafka != nullptr}});
+}
+
+Handled delete_kafka_group(Exchange& exchange) {
+  const auto plan = [call = exchange.call(),
+                     name = exchange.name](const metadata::View& view) -> Result<metadata::Command> {
+    WALRUS_TRY(call.authorizer->check(*call.caller, metadata::Operation::kDelete, metadata::Resource::kGroup, name));
+    const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, name);
+    if (!group) return fail(ErrorCode::kNotFound, "no group of Kafka clients has this name");
+    for (const auto& [partition_name, partition] : view.partitions()) {
+      if (group->members > 0 || !view.groups(*partition)->get(name).of_share_group()) continue;
+      return fail(ErrorCode::kRefused, "the share group has work queues: delete it in its topics first");
+    }
+    metadata::Command command;
+    metadata::CommitOffsets::Change& change = *command.mutable_commit_offsets()->add_changes();
+    change.set_group(name);
+    change.set_epoch(group->epoch.value());
+    change.set_if_empty(true);
+    change.set_forget(true);
+    return command;
+  };
+  co_return co_await changed_by(exchange, admin::change_cluster(exchange.call(), access::Action::kListTopics, {}, plan,
+                                                                admin::OnConflict::kPlanAgain));
 }
 
 Handled get_group(Exchange& exchange) {
@@ -250,7 +290,7 @@ Handled get_group(Exchange& exchange) {
   group.set_topic(exchange.topic);
   group.set_name(exchange.name);
   if (standings.known.empty()) group.set_kind(stats::GroupFigures::QUEUE);
-  const Json details = standings_json(*view, standings.known, group);
+  const Json details = standings_json(*view, with_unread_partitions(*view, exchange.name, standings), group);
   if (!exchange.viewer().sees(group)) co_return no_such_group();
   for (const stats::GroupFigures& sampled : figures->groups) {
     if (sampled.topic() != group.topic() || sampled.name() != group.name() || sampled.kind() != group.kind()) continue;

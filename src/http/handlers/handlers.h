@@ -18,7 +18,7 @@ Handler write_records, register_producer, redrive;
 // reads.cc
 Handler read_records, read_value, get_schema;
 // groups.cc
-Handler list_groups, list_topics_of_group, get_group, configure_queue, delete_group, seek_group;
+Handler list_groups, list_topics_of_group, delete_kafka_group, get_group, configure_queue, delete_group, seek_group;
 // consumers.cc
 Handler read_in_group, commit_position, lease_records, acknowledge, give_up_lease, extend_lease;
 // diagnostics.cc
