@@ -56,7 +56,7 @@ void check_partitions(const ClusterFacts& cluster, Findings& findings) {
   if (cluster.lost_segments > 0) {
     findings.push_back({kind("segments_lost"),
                         fmt::format("lost segments, which no node has any more: {}", cluster.lost_segments),
-                        "`walrus-cli topic describe` shows their offsets."});
+                        "`walrus-cli topic describe --segments` shows their offsets."});
   }
   if (const std::int64_t minutes = cluster.oldest_transaction_ms / 60'000; minutes >= kLongTransactionMinutes) {
     findings.push_back({kind("long_transaction"), fmt::format("a transaction has been open for {} minutes", minutes),

@@ -131,7 +131,7 @@ class CompactionTest(NodeCase):
             cleaned, last = json.loads(text)["segments"]
             self.assertEqual((cleaned["base_offset"], cleaned["segment_id"] + 1), (0, last["segment_id"]))
             self.assertTrue(list(self.folder.glob(f"node_1/topics/*/{cleaned['cleaned_id']}.log")))
-        self.assertIn("cleaned", self.cli(node, "topic", "describe", "t"))
+        self.assertIn("cleaned", self.cli(node, "topic", "describe", "t", "--segments"))
         until(lambda: metric(node, "cleaner_removed_records_total") == len(log) - len(kept), "the removed records are counted")
         client.ask("PUT t without a key")
         node.process.kill()

@@ -57,7 +57,8 @@ void add_read_problem(const View& view, const PartitionInfo& partition, const Se
   const auto is_gone = [&](NodeId node) { return disk_is_gone(view, segment, node); };
   if (segment.lost()) {
     problems.add(ProblemKind::kUnreadable, partition.name, "no node has one of the segments any more",
-                 "`walrus-cli topic describe` shows which. Readers stop there: move their groups past it. A trim past "
+                 "`walrus-cli topic describe --segments` shows which. Readers stop there: move their groups past it. A "
+                 "trim past "
                  "it also deletes the records before it.");
   } else if (!segment.sealed() && std::ranges::all_of(segment.replicas, is_gone)) {
     problems.add(ProblemKind::kUnreadable, partition.name, "all disks with the open segment are lost", kRecoverAdvice);
