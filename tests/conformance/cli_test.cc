@@ -135,7 +135,7 @@ TEST_F(Cli, TheLongestRecordIsTheSameForEveryCommand) {
                                                 {"produce", "t", "--quiet", "--key-separator=:"}}) {
     const Finished refused = cli(words, longest + "x");
     EXPECT_EQ(refused.ended.code, 2) << words[0];
-    EXPECT_THAT(refused.errors, HasSubstr("is longer than the 65,530 bytes that fit a frame")) << words[0];
+    EXPECT_THAT(refused.errors, HasSubstr("is longer than the 65,530 bytes that fit a request")) << words[0];
     const Finished taken = cli(words, words.size() == 4 ? with_key : longest);
     EXPECT_EQ(taken.ended.code, 0) << words[0] << ": " << taken.errors;
   }
@@ -157,7 +157,10 @@ TEST_F(Cli, ATimeIsUnderstoodInEveryForm) {
     expect_output({"tail", "t", "--from", place}, "");
     expect_error({"topic", "trim", "t", place}, "lies in the future");
   }
-  expect_output({"topic", "trim", "t", fmt::format("@{:%FT%TZ}", now)}, "0\n");  // the open segment stays
+  const Finished trimmed = cli({"topic", "trim", "t", fmt::format("@{:%FT%TZ}", now)});
+  EXPECT_EQ(trimmed.ended.code, 0);
+  EXPECT_EQ(trimmed.output, "0\n");  // the open segment stays
+  EXPECT_EQ(trimmed.errors, "nothing was changed: no whole segment lies before that position\n");
   expect_error({"group", "seek", "t", "g", "@20/12/2026"}, "is no position in a topic");
 }
 

@@ -107,7 +107,7 @@ class ClusterTest(VersionsCase):
             return "".join(sorted("aaabbc"[number - 1] for number in numbers))
         until(lambda: {racks(segment["replicas"]) for segment in segments(nodes[0], "logs")} == {"abc"}, "each segment is in each rack")
         until(lambda: racks(nodes[0].metrics()["membership_config"]["membership"]["configs"][0]) == "aabbc", "no rack has a majority")
-        self.assertRegex(self.cli(nodes[0], "node", "list"), r"(?s)RACK\n.* c\n")
+        self.assertRegex(self.cli(nodes[0], "node", "list"), r"(?s)RACK +KAFKA ADDRESS\n.* c +127")
         for node in nodes[:3]:
             node.process.kill()
         survivor = self.client(nodes[5].kafka_port)
