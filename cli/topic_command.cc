@@ -126,18 +126,27 @@ ExitStatus print_restored(std::string_view reply, const TopicCommandOptions& opt
   while (!reply.empty()) print_error(std::string(protocol::take_until(reply, '\n')));
   std::string checkpoint(protocol::take_word(words));
   std::string prepended;
+  std::string records;
+  std::string offsets;
   for (auto word = protocol::take_word(words); !word.empty(); word = protocol::take_word(words)) {
     if (word == "partial") checkpoint += " partial";
     if (word.starts_with("prepended=")) prepended = word.substr(word.find('=') + 1);
+    if (word.starts_with("records=")) records = word.substr(word.find('=') + 1);
+    if (word.starts_with("offsets=")) offsets = word.substr(word.find('=') + 1);
   }
   const std::string& name = options.new_name.empty() ? options.topic : options.new_name;
   Change change{.subject = "topic " + name, .values = {{"restored", "", checkpoint}}};
   if (!prepended.empty()) change.values.push_back({"prepended", "", prepended});
+  if (!records.empty()) change.values.push_back({"records", "", records});
+  if (!offsets.empty()) change.values.push_back({"offsets", "", offsets});
   if (options.json) return print_change(change, true);
   if (checkpoint == "cancelled") {
     return print_reply("The deletion had not finished, and is cancelled. No record was deleted.");
   }
-  if (prepended.empty()) return print_reply("restored as of " + checkpoint);
+  std::string size;
+  if (!records.empty()) size = fmt::format("\n{} has {} records", name, records);
+  if (!offsets.empty()) size = fmt::format("\n{} has what compaction has left of {} records", name, offsets);
+  if (prepended.empty()) return print_reply("restored as of " + checkpoint + size);
   return print_reply(
       fmt::format("restored {} records at the start of {}, which keeps all its later ones", prepended, name));
 }

@@ -11,12 +11,24 @@
 namespace walrus::leader {
 namespace {
 
-/// A restore has put records in front of `former_start`. The leader's own copy of an unused cursor goes back too.
-void rewind_unused_cursor(const metadata::View& view, const metadata::PartitionInfo& partition, Offset former_start,
-                          cursors::GroupTable& groups) {
-  if (!metadata::shared_cursor_follows_start(view, partition, former_start)) return;
-  if (groups.shared().position() > former_start) return;
-  groups.shared().reset(partition.start(), [](const auto&) {});
+/// A restore has put records in front of `former_start`, and moved cursors back. The leader's own copies go back too,
+/// unless they have read on.
+void rewind_open_cursors(const metadata::View& view, const metadata::PartitionInfo& partition, Offset former_start,
+                         cursors::GroupTable& groups) {
+  if (metadata::shared_cursor_follows_start(view, partition, former_start) &&
+      groups.shared().position() <= former_start) {
+    groups.shared().reset(partition.start(), [](const auto&) {});
+  }
+  cursors::GroupList rows;
+  groups.execute({.verb = cursors::verbs::List{}}, [&rows](const Result<cursors::GroupResponse>& listed) {
+    if (listed) rows = listed->groups;  // the list comes at once
+  });
+  for (const auto& [name, stored] : *view.groups(partition)) {
+    if (stored.queue || stored.offset >= former_start) continue;
+    const auto row = std::ranges::find(rows, name, &cursors::GroupList::value_type::name);
+    if (row == rows.end() || row->offset != former_start) continue;
+    groups.execute({.verb = cursors::verbs::Seek{stored.offset}, .group = name, .of_kafka = false}, [](const auto&) {});
+  }
 }
 
 constexpr std::size_t kMaxIdleRollsInFlight = 256;
@@ -87,7 +99,7 @@ void LeaderTable::follow() {
     if (earlier == nullptr || earlier->start() <= partition.start()) return;
     const auto leader = leaders_.find(partition.id);
     if (leader != leaders_.end()) {
-      rewind_unused_cursor(*view, partition, earlier->start(), leader->second->reads().groups());
+      rewind_open_cursors(*view, partition, earlier->start(), leader->second->reads().groups());
     }
   });
   if (&view->deleted_partitions() != &before->deleted_partitions()) {

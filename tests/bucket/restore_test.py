@@ -1,10 +1,12 @@
 """A restore gives what was asked for, or names a command that does (docs/operating/backup.md)."""
 
 import json
+import re
 import shlex
 import subprocess
 import time
 
+import confluent_kafka
 from bucket_case import DirectoryCase, kcat, put, slowly
 from nodes import Client
 
@@ -116,4 +118,83 @@ class Restores(DirectoryCase):
             self.assertEqual(client.values(topic), list(range(20)))
         slowly(lambda: self.state()["committed_cursor"] == 0, "the cursor goes back")
         self.assertNotIn("_shared", self.do("topic", "delete", "t", "--dry-run"))
-        self.assertEqual([self.do("get", topic).split() for topic in ("t", "used", "open")], [["0"], ["17"], ["0"]])
+        self.assertEqual([self.do("get", topic).split() for topic in ("t", "used", "open")], [["0"], ["1"], ["0"]])
+
+    def test_groups_go_back_with_trimmed_records_or_are_named(self):
+        client = Client([self.server])
+        self.do("topic", "create", "open")  # its leader stays, and has the cursors in its memory
+
+        def offsets(topic):
+            return {each["group"].removesuffix(topic): each["offset"] for each in json.loads(client.ask(f"CURSORS {topic}"))}
+
+        def commit(topic, offset):
+            consumer = confluent_kafka.Consumer({"bootstrap.servers": f"127.0.0.1:{self.server.kafka_port}", "group.id": "kafka" + topic})
+            consumer.commit(offsets=[confluent_kafka.TopicPartition(topic, 0, offset)], asynchronous=False)
+            consumer.close()
+
+        for topic in ("t", "open"):
+            put(self.server, topic, range(20))
+            for name in ("idle", "reader", "queue"):
+                self.do("group", "reset", name + topic, "--topic", topic, "--to", "3")
+            client.ask(f"QUEUE {topic} queue{topic}")
+            client.ask(f"COMMIT {topic} _shared 3")
+            commit(topic, 3)
+        before = self.checkpoint()
+        for topic in ("t", "open"):
+            self.do("topic", "trim", topic, "--before", "17", "--yes")
+            client.ask(f"COMMIT {topic} reader{topic} 18")
+            client.ask(f"COMMIT {topic} _shared 18")
+            commit(topic, 19)
+            advice = self.restore(topic, "--at", before).stderr
+            self.assertIn(f"group idle{topic} goes back from offset 17 to 3", advice)
+            self.assertEqual(offsets(topic), {"idle": 3, "reader": 18, "queue": 17, "_shared": 18, "kafka": 19})
+            for command in re.findall("walrus-cli (group reset .*)", advice):
+                self.do(*shlex.split(command))
+            self.assertEqual(offsets(topic), {"idle": 3, "reader": 3, "queue": 3, "_shared": 3, "kafka": 3})
+            client.ask(f"COMMIT {topic} idle{topic} 4")
+            self.assertEqual(offsets(topic)["idle"], 4)
+
+    def test_a_loss_long_before_the_deletion_is_told(self):
+        put(self.server, "t", range(20))
+        self.do("topic", "trim", "t", "--before", "17", "--yes")
+        for _ in range(5):
+            self.checkpoint()
+        self.do("topic", "delete", "t", "--yes")
+        done = self.restore("t")
+        self.assertIn("\nt has 3 records\n", done.stdout)
+        self.assertRegex(done.stderr, "lost its first 17 offsets .* An earlier --at, with --as")
+        self.assertIn("with --as", self.restore("t", "--at", self.checkpoint(), code=1).stderr)
+
+    def test_two_copies_have_two_names_and_the_gap_between_them_is_named(self):
+        put(self.server, "t", range(20))
+        self.do("topic", "alter", "t", "retention.ms=1")
+        slowly(lambda: self.state()["start_offset"] == 20, "the retention")
+        put(self.server, "t", range(20, 30))
+        self.checkpoint()
+        slowly(lambda: self.state()["start_offset"] == 30, "the retention")
+        put(self.server, "t", range(30, 33))
+        self.do("topic", "delete", "t", "--yes")
+        advice = self.restore("t").stderr
+        self.assertIn("Neither has the offsets 20 to 29 of partition 0", advice)
+        copies = [shlex.split(command) for command in re.findall("walrus-cli topic restore (.*)", advice)]
+        for words in copies:
+            self.restore(*words)
+        self.assertEqual([list(map(int, kcat(self.server, words[words.index("--as") + 1]))) for words in copies],
+                         [[30, 31, 32], list(range(20))])
+
+
+class PartialRestores(DirectoryCase):
+    def test_the_short_partitions_are_named(self):
+        nodes = self.start_cluster(3, "--bucket", self.bucket, "--backup-interval-s", "3600")
+        self.cli(nodes[0], "topic", "create", "t", "-p", "3", "replicas=1")
+        self.cli(nodes[0], "bucket", "checkpoint")
+        leaders = [json.loads(self.cli(nodes[0], "state", name))["leader_node"] for name in ("t", "t#1", "t#2")]
+        nodes[2].process.kill()
+        nodes[2].process.wait()
+        slowly(lambda: nodes[0].metrics()["partitions_unavailable"], "a partition is unavailable")
+        put(nodes[0], f"t#{leaders.index(nodes[0].number)}".removesuffix("#0"), [1])
+        self.try_cli(nodes[0], "bucket", "checkpoint", "--wait", "1")
+        self.await_error(nodes[0], "it is partial")
+        done = self.try_cli(nodes[0], "topic", "restore", "t", "--at", str(int(time.time() * 1000)), "--as", "x")
+        self.assertIn(" partial\n", done.stdout, done.stderr)
+        self.assertIn(f"newest records of these partitions: {leaders.index(nodes[2].number)}\n", done.stderr)

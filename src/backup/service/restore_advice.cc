@@ -4,9 +4,12 @@
 
 #include <algorithm>
 #include <cctype>
+#include <map>
 #include <utility>
 
 #include "backup/service/topic_content.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/cursors/cursors.h"
 #include "metadata/state/partitions/cluster_defaults.h"
 #include "metadata/state/partitions/topic_settings.h"
 #include "metadata/state/partitions/topic_table.h"
@@ -16,6 +19,8 @@ namespace {
 
 using metadata::Snapshot;
 using metadata::TopicConfigs;
+
+constexpr std::size_t kMaxListed = 20;
 
 std::string shell_word(std::string_view text) {
   const auto is_plain = [](char c) {
@@ -50,13 +55,59 @@ TopicConfigs keeping_settings(const RestoreAdvice& advice, const Snapshot& conte
   return settings;
 }
 
-std::string free_name(const metadata::View& view, const admin::TopicRestore& request) {
+std::string free_name(const metadata::View& view, const admin::TopicRestore& request, bool skips_one) {
   const std::string& taken = request.new_name.empty() ? request.topic : request.new_name;
   for (std::size_t number = 2;; ++number) {  // each turn passes a topic
     std::string name = fmt::format("{}-{}", taken, number);
-    if (!view.find_partition(name)) return name;
+    if (!view.find_partition(name) && !std::exchange(skips_one, false)) return name;
   }
 }
+
+/// The groups of one partition that was restored in place.
+struct RestoredGroups {
+  const metadata::View& after;
+  const std::string& topic;
+  const Snapshot::Topic& then;
+  int index = 0;
+  Offset former_start;
+
+  std::string not_moved(const std::string& name, std::string_view kind, Offset now, Offset target) const {
+    return fmt::format(
+        "group {} stays at offset {} of partition {}, and may have skipped the offsets {} to {}. To read from there "
+        "again: walrus-cli group reset {} --kind {} --topic {} -p {} --to {}",
+        name, now, index, target, former_start.value() - 1, shell_word(name), kind, shell_word(topic), index, target);
+  }
+
+  void tell_of_cursors(const metadata::PartitionInfo& partition, std::vector<std::string>& lines) const {
+    std::map<std::string, Offset> offsets;
+    for (const Snapshot::Group& group : then.groups()) offsets[group.name()] = Offset(group.offset());
+    for (const auto& [name, cursor] : *after.groups(partition)) {
+      if (name == metadata::kSharedGroup && cursor.active_minutes == 0) continue;
+      const auto known = offsets.find(name);
+      const Offset target = known == offsets.end() ? partition.start() : std::max(known->second, partition.start());
+      if (cursor.offset < former_start) {
+        lines.push_back(fmt::format("group {} goes back from offset {} to {} of partition {}, as in the checkpoint",
+                                    name, former_start, cursor.offset, index));
+      } else if (target < former_start) {
+        lines.push_back(not_moved(name, "cursor", cursor.offset, target));
+      }
+    }
+  }
+
+  /// No trim moves their offsets, but their consumers do when they miss the records.
+  void tell_of_consumer_groups(const Snapshot& content, std::vector<std::string>& lines) const {
+    for (const Snapshot::ConsumerGroup& group : content.consumer_groups()) {
+      const metadata::ConsumerGroupPtr live = metadata::find_consumer_group(after, group.name());
+      const metadata::ConsumerPosition* const now = live ? live->positions.find(PartitionId(then.id())) : nullptr;
+      if (now == nullptr || !now->has_offset() || now->offset < former_start) continue;
+      for (const Snapshot::ConsumerPosition& position : group.positions()) {
+        const Offset target(std::max(position.offset(), then.first_kept()));
+        if (position.log() != then.id() || target >= former_start) continue;
+        lines.push_back(not_moved(group.name(), "kafka", now->offset, target));
+      }
+    }
+  }
+};
 
 }  // namespace
 
@@ -84,7 +135,7 @@ Status change_settings(Snapshot& content, const metadata::View& view, const admi
   return {};
 }
 
-std::string RestoreAdvice::copy_command(Snapshot content, std::string_view checkpoint) const {
+std::string RestoreAdvice::copy_command(Snapshot content, std::string_view checkpoint, bool is_second) const {
   TopicConfigs settings;
   if (change_settings(content, view, request)) {
     settings = request.settings.set;
@@ -92,10 +143,11 @@ std::string RestoreAdvice::copy_command(Snapshot content, std::string_view check
   }
   for (const auto& [name, value] : keeping_settings(*this, content, false)) settings[name] = value;
   return fmt::format("{} --at {} --as {}{}", topic_command("restore", request.topic), checkpoint,
-                     shell_word(free_name(view, request)), setting_words(settings));
+                     shell_word(free_name(view, request, is_second)), setting_words(settings));
 }
 
-std::string RestoreAdvice::loss_warning(const Snapshot& content, std::string_view checkpoint, bool in_place) const {
+std::string RestoreAdvice::loss_warning(const Snapshot& content, std::string_view checkpoint, bool in_place,
+                                        bool is_second) const {
   const TopicConfigs settings = keeping_settings(*this, content, in_place);
   if (settings.empty()) return {};
   const std::string& name = request.new_name.empty() ? request.topic : request.new_name;
@@ -103,9 +155,56 @@ std::string RestoreAdvice::loss_warning(const Snapshot& content, std::string_vie
       settings.contains("cleanup.policy")
           ? fmt::format("the topic {} is compacted, and will keep only the newest record of each key", name)
           : fmt::format("the retention of {} is likely to delete the oldest restored records again", name);
-  if (!in_place) return fmt::format("\n{}. For a copy that keeps all: {}", cause, copy_command(content, checkpoint));
+  if (!in_place)
+    return fmt::format("\n{}. For a copy that keeps all: {}", cause, copy_command(content, checkpoint, is_second));
   return fmt::format("\n{}. To keep them: {}{} && {} --at {}", cause, topic_command("alter", name),
                      setting_words(settings), topic_command("restore", name), checkpoint);
+}
+
+std::string RestoreAdvice::earlier_loss(const Snapshot& content) const {
+  std::uint64_t trimmed = 0;
+  for (const Snapshot::Topic& partition : content.topics()) trimmed += partition.first_kept();
+  if (trimmed == 0 && !was_compacted(content)) return {};
+  return fmt::format("\nby that checkpoint, {} {}. An earlier --at, with --as, may have the records", request.topic,
+                     trimmed > 0 ? fmt::format("had lost its first {} offsets to retention or a trim", trimmed)
+                                 : "had been compacted");
+}
+
+std::string RestoreAdvice::group_warnings(const Snapshot& content, const metadata::View& after) const {
+  std::vector<std::string> lines;
+  for (int i = 0; i < content.topics_size(); ++i) {
+    const Snapshot::Topic& then = content.topics(i);
+    const metadata::PartitionPtr before = view.find_partition(PartitionId(then.id()));
+    const metadata::PartitionPtr now = after.find_partition(PartitionId(then.id()));
+    if (!before || !now || now->start() >= before->start()) continue;
+    const RestoredGroups groups{
+        .after = after, .topic = request.topic, .then = then, .index = i, .former_start = before->start()};
+    groups.tell_of_cursors(*now, lines);
+    groups.tell_of_consumer_groups(content, lines);
+  }
+  std::string text;
+  for (std::size_t i = 0; i < std::min(lines.size(), kMaxListed); ++i) text += "\n" + lines[i];
+  if (lines.size() <= kMaxListed) return text;
+  return fmt::format("{}\n{} more offsets of groups went back, or may be past restored records. To see them: {}", text,
+                     lines.size() - kMaxListed, topic_command("describe", request.topic));
+}
+
+std::string gap_between(const Snapshot& earlier, const Snapshot& later) {
+  std::vector<std::string> ranges;
+  for (int i = 0; i < later.topics_size(); ++i) {
+    const std::uint64_t from = i < earlier.topics_size() ? earlier.topics(i).restored_end() : 0;
+    const std::uint64_t end = later.topics(i).first_kept();
+    if (from < end) ranges.push_back(fmt::format("{} to {} of partition {}", from, end - 1, i));
+  }
+  if (ranges.empty()) return {};
+  return fmt::format("Neither has the offsets {}: look for them in the checkpoints between the two. ",
+                     short_list(ranges));
+}
+
+std::string short_list(const std::vector<std::string>& items) {
+  std::string text;
+  for (std::size_t i = 0; i < std::min(items.size(), kMaxListed); ++i) text += (i == 0 ? "" : ", ") + items[i];
+  return items.size() > kMaxListed ? fmt::format("{} and {} more", text, items.size() - kMaxListed) : text;
 }
 
 std::string topic_command(std::string_view action, std::string_view topic) {

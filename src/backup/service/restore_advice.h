@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "admin/topic_restore.h"
 #include "metadata.pb.h"
@@ -21,10 +22,21 @@ struct RestoreAdvice {
   std::int64_t now_ms = 0;
 
   /// The command that makes a copy with all records of `content`, which is of the `checkpoint`, and keeps them.
-  std::string copy_command(metadata::Snapshot content, std::string_view checkpoint) const;
+  /// The second command of one reply gives its copy another name, so that both can be run.
+  std::string copy_command(metadata::Snapshot content, std::string_view checkpoint, bool is_second = false) const;
   /// A line, after a line break, if the topic's own settings will delete restored records.
-  std::string loss_warning(const metadata::Snapshot& content, std::string_view checkpoint, bool in_place) const;
+  std::string loss_warning(const metadata::Snapshot& content, std::string_view checkpoint, bool in_place,
+                           bool is_second) const;
+  /// A line, after a line break, if the topic that is created had lost records before its checkpoint.
+  std::string earlier_loss(const metadata::Snapshot& content) const;
+  /// After a restore in place, lines about the groups that went back, and about those that may have skipped records.
+  std::string group_warnings(const metadata::Snapshot& content, const metadata::View& after) const;
 };
+
+/// A sentence about the offsets after the end of `earlier` and before the start of `later`; empty if there are none.
+std::string gap_between(const metadata::Snapshot& earlier, const metadata::Snapshot& later);
+/// The first few items, with commas, and the number of the others.
+std::string short_list(const std::vector<std::string>& items);
 
 /// The start of a `walrus-cli topic` command, for a shell.
 std::string topic_command(std::string_view action, std::string_view topic);

@@ -30,7 +30,7 @@ void keep_partitions(Snapshot::Transaction& transaction, const std::set<std::uin
 }
 
 std::unexpected<Error> needs_new_name(const std::string& why) {
-  return fail(ErrorCode::kRefused, why + ": restore it under another name");
+  return fail(ErrorCode::kRefused, why + ": restore it under another name, with --as");
 }
 
 /// Whether a transaction that began before `segment` was unfinished. The checkpoint does not know how it has ended.
@@ -77,6 +77,20 @@ void add_later_aborts(Snapshot& content, const Snapshot::PartitionAborts& later)
   for (const auto& entry : found->entries()) markers.insert(entry.marker());
   for (const auto& entry : later.entries()) {
     if (!markers.contains(entry.marker())) *found->add_entries() = entry;
+  }
+}
+
+/// Takes the newer offsets of the cursors. One at the start of `later` may have been moved there by a trim.
+void add_later_cursors(Snapshot::Topic& then, const Snapshot::Topic& later) {
+  auto& all = *then.mutable_groups();
+  for (const Snapshot::Group& group : later.groups()) {
+    const auto found =
+        std::find_if(all.begin(), all.end(), [&](const auto& one) { return one.name() == group.name(); });
+    if (found == all.end()) {
+      if (group.offset() > later.first_kept() || later.first_kept() <= then.first_kept()) *all.Add() = group;
+    } else if (group.offset() > later.first_kept() || group.generation() > found->generation()) {
+      *found = group;
+    }
   }
 }
 
@@ -142,6 +156,7 @@ void continue_with(Snapshot& content, const Snapshot& later) {
       end_before(*then, next.segments(0).id());
       then->mutable_segments()->MergeFrom(next.segments());
       then->set_restored_end(next.restored_end());
+      add_later_cursors(*then, next);
     }
   }
   for (const Snapshot::PartitionAborts& aborts : later.aborts()) add_later_aborts(content, aborts);
@@ -209,6 +224,10 @@ std::uint64_t count_offsets(const Snapshot& content, const Snapshot& after) {
     count += std::max(partition.restored_end(), from) - from;
   }
   return count;
+}
+
+bool was_compacted(const Snapshot& content) {
+  return std::ranges::any_of(content.topics(), [](const auto& one) { return one.cleaning().clean_end() > 0; });
 }
 
 bool keeps_records_of(const Snapshot& later, const Snapshot& earlier) {

@@ -33,6 +33,8 @@ std::set<std::string> exceeded_limits(const metadata::Snapshot& content, const m
 
 /// How many offsets `content` has, without those before the end of `after`.
 std::uint64_t count_offsets(const metadata::Snapshot& content, const metadata::Snapshot& after = {});
+/// Compaction may have removed records, so there may be fewer than offsets.
+bool was_compacted(const metadata::Snapshot& content);
 /// Neither a trim nor compaction has removed records between the two.
 bool keeps_records_of(const metadata::Snapshot& later, const metadata::Snapshot& earlier);
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <ranges>
+#include <set>
 #include <span>
 #include <utility>
 #include <vector>
@@ -14,7 +15,6 @@
 #include "backup/format/recovery_point.h"
 #include "backup/format/restored_state.h"
 #include "backup/format/upload_index.h"
-#include "backup/service/checkpoint_plan.h"
 #include "backup/service/restore_advice.h"
 #include "backup/service/topic_content.h"
 #include "base/limits.h"
@@ -46,15 +46,28 @@ struct Found {
   Snapshot content;
   metadata::Version checkpoint = 0;
   bool has_unfinished_abort = false;
-  bool is_partial = false;
+  std::vector<std::string> short_partitions = {};  ///< the numbers of those whose newest records the checkpoint lacks
 };
+
+std::vector<std::string> partitions_behind(const metadata::StoredCheckpoint& checkpoint, const Snapshot& content) {
+  std::set<std::uint64_t> behind;
+  // A checkpoint's ranges are in the order of its partitions.
+  for (int i = 0; i < std::min(checkpoint.ranges_size(), checkpoint.state().topics_size()); ++i) {
+    if (checkpoint.ranges(i).behind()) behind.insert(checkpoint.state().topics(i).id());
+  }
+  std::vector<std::string> numbers;
+  for (int i = 0; i < content.topics_size(); ++i) {
+    if (behind.contains(content.topics(i).id())) numbers.push_back(std::to_string(i));
+  }
+  return numbers;
+}
 
 Result<Found> topic_in(const Context& context, const metadata::StoredCheckpoint& checkpoint, metadata::Version version,
                        const std::string& topic) {
   WALRUS_ASSIGN(Snapshot all, restored_state(checkpoint, context.loop.wall_ms()));
   Found found{.content = only_topic(std::move(all), topic), .checkpoint = version};
   found.has_unfinished_abort = has_unfinished_abort(checkpoint.state(), found.content);
-  found.is_partial = !found.content.topics().empty() && is_behind_in(checkpoint, found.content.topics(0).id());
+  found.short_partitions = partitions_behind(checkpoint, found.content);
   return found;
 }
 
@@ -142,8 +155,8 @@ io::Flow<std::string> tell_of_older(const Context& context, std::span<const Chec
     most = count_offsets(one->content);
     const std::string time = time_text(name.time_ms);
     text = fmt::format(
-        "\nthe topic had {} records when it was deleted, but {} at the checkpoint of {}. For a copy with those: {}",
-        restored, most, time, advice.copy_command(one->content, time));
+        "\nthe topic had {} records when it was deleted, but {} at the checkpoint of {}. {}For a copy with those: {}",
+        restored, most, time, gap_between(one->content, chosen), advice.copy_command(one->content, time));
   }
   co_return text;
 }
@@ -232,9 +245,15 @@ io::Flow<Result<std::string>> restore_from_checkpoint(const Context& context, me
   WALRUS_CO_TRY(co_await propose_in_pieces(context, topic.SerializeAsString()));
   std::string reply = time;
   if (existing) reply += fmt::format(" prepended={}", count_prepended(content, *view));
-  if (!existing && found.is_partial) reply += " partial";
+  if (!existing) reply += fmt::format(" {}={}", was_compacted(content) ? "offsets" : "records", count_offsets(content));
+  const bool is_partial = !existing && !found.short_partitions.empty();
+  if (is_partial) reply += " partial";
   if (!exceeded_limits(content, *view, topic.in_place(), advice.now_ms).empty()) reply += " beyond-retention";
-  co_return reply + advice.loss_warning(content, time, topic.in_place()) + others;
+  if (is_partial) {
+    reply += "\nthe checkpoint may lack the newest records of these partitions: " + short_list(found.short_partitions);
+  }
+  reply += existing ? advice.group_warnings(content, *context.metadata.view()) : advice.earlier_loss(content);
+  co_return reply + advice.loss_warning(content, time, topic.in_place(), !others.empty()) + others;
 }
 
 }  // namespace

@@ -42,6 +42,21 @@ void pin_uploads(Draft& draft, Version index, Snapshot& content) {
   }
 }
 
+/// A cursor that still stands at the former start goes back to its offset in the checkpoint. Its generation stays, so
+/// that a leader at which it has just read on can still store it. A work queue would forget which records are done.
+void rewind_cursors(Draft& draft, const PartitionInfo& before, Offset start, const Snapshot::Topic& from) {
+  if (!draft.has(Feature::kRestoredSharedCursor)) return;
+  std::map<std::string, Offset> targets{{std::string(kSharedGroup), Offset(from.shared_cursor())}};
+  for (const Snapshot::Group& then : from.groups()) targets[then.name()] = Offset(then.offset());
+  for (const auto& [name, target] : targets) {
+    if (!draft.groups(before)->contains(name)) continue;
+    GroupInfo cursor = draft.groups(before)->get(name);
+    if (cursor.queue || cursor.mirrored || cursor.offset > before.start()) continue;
+    cursor.offset = std::min(cursor.offset, std::max(target, start));
+    put_cursor(draft, before, name, std::move(cursor));
+  }
+}
+
 Status undo_trim(Draft& draft, Version index, const Snapshot::Topic& from, const Snapshot& content) {
   const PartitionPtr before = draft.find_partition(PartitionId(from.id()));
   if (before == nullptr) return fail(ErrorCode::kTopicNotFound);
@@ -58,6 +73,7 @@ Status undo_trim(Draft& draft, Version index, const Snapshot::Topic& from, const
   partition->segments = SegmentList(std::move(segments));
   partition->first_kept = std::min(before->first_kept, Offset(from.first_kept()));
   partition->last_eviction = index;
+  rewind_cursors(draft, *before, partition->start(), from);
   if (shared_cursor_follows_start(draft, *before, before->start())) {
     GroupInfo shared = draft.groups(*before)->get(kSharedGroup);
     shared.offset = partition->start();
