@@ -152,8 +152,9 @@ io::Flow<DeletionPreview> preview_deletions(PartitionReader& reader, admin::Call
     const auto find = [&](std::size_t i) { return find_loss(reader, some[i].second, deletions[some[i].first], loop); };
     const auto losses = co_await io::when_all<std::optional<Loss>>(some.size(), find);
     for (std::size_t i = 0; i < some.size(); ++i) {
-      if (losses[i])
+      if (losses[i]) {
         add_loss(call, *view, *some[i].second, *losses[i], cursor_names[some[i].first], topics[some[i].first]);
+      }
       if (!losses[i]) ++topics[some[i].first].uncounted_partitions;
     }
   }

@@ -199,8 +199,9 @@ void LedPartitions::add_kafka_group(Sums& sums, const metadata::View& view, cons
     const bool inherits = in_topic.offsets == 0 && metadata::inherits_cursors(view, group, *topic);
     for (std::uint32_t index = 0; inherits && index < topic->partitions; ++index) {
       const metadata::PartitionPtr partition = view.find_partition(*topic, index);
-      if (const auto* cursor = metadata::heritable_cursor(view, *partition, name))
+      if (const auto* cursor = metadata::heritable_cursor(view, *partition, name)) {
         add_offset(partition, cursor->offset);
+      }
     }
     if (in_topic.offsets < topic->partitions && group.reads_all_partitions_of(id)) {
       const LedOfTopic& led = led_of(sums, view, *topic);

@@ -155,8 +155,9 @@ std::string RestoreAdvice::loss_warning(const Snapshot& content, std::string_vie
       settings.contains("cleanup.policy")
           ? fmt::format("the topic {} is compacted, and will keep only the newest record of each key", name)
           : fmt::format("the retention of {} is likely to delete the oldest restored records again", name);
-  if (!in_place)
+  if (!in_place) {
     return fmt::format("\n{}. For a copy that keeps all: {}", cause, copy_command(content, checkpoint, is_second));
+  }
   return fmt::format("\n{}. To keep them: {}{} && {} --at {}", cause, topic_command("alter", name),
                      setting_words(settings), topic_command("restore", name), checkpoint);
 }
