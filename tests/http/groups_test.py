@@ -82,6 +82,11 @@ class Groups(ApiCase):
         self.addCleanup(admin.close)
         self.assertEqual(admin.list_consumer_groups(), [("g", "consumer")])
         self.assertIn("deleted group g", self.cli(api.node, "group", "delete", "g"))
+        other = KafkaConsumer(bootstrap_servers=f"127.0.0.1:{api.node.kafka_port}", api_version=(2, 5), group_id="k",
+                              enable_auto_commit=False)
+        other.commit({TopicPartition("t", 0): OffsetAndMetadata(1, "")})
+        other.close()
+        api("DELETE /groups/k")
         self.assertEqual(admin.list_consumer_groups(), [])
         for name in "gh":
             self.refused(api.send(f"DELETE /groups/{name}"), 404, "no group of Kafka clients")
