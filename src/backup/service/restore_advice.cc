@@ -20,7 +20,7 @@ namespace {
 using metadata::Snapshot;
 using metadata::TopicConfigs;
 
-constexpr std::size_t kMaxWarnings = 20;
+constexpr std::size_t kMaxInAdvice = 20;
 
 std::string shell_word(std::string_view text) {
   const auto is_plain = [](char c) {
@@ -184,10 +184,10 @@ std::string RestoreAdvice::group_warnings(const Snapshot& content, const metadat
     groups.tell_of_consumer_groups(content, lines);
   }
   std::string text;
-  for (std::size_t i = 0; i < std::min(lines.size(), kMaxWarnings); ++i) text += "\n" + lines[i];
-  if (lines.size() <= kMaxWarnings) return text;
+  for (std::size_t i = 0; i < std::min(lines.size(), kMaxInAdvice); ++i) text += "\n" + lines[i];
+  if (lines.size() <= kMaxInAdvice) return text;
   return fmt::format("{}\n{} more offsets of groups went back, or may be past restored records. To see them: {}", text,
-                     lines.size() - kMaxWarnings, topic_command("describe", request.topic));
+                     lines.size() - kMaxInAdvice, topic_command("describe", request.topic));
 }
 
 std::string gap_between(const Snapshot& earlier, const Snapshot& later) {
@@ -204,8 +204,8 @@ std::string gap_between(const Snapshot& earlier, const Snapshot& later) {
 
 std::string short_list(const std::vector<std::string>& items) {
   std::string text;
-  for (std::size_t i = 0; i < std::min(items.size(), kMaxWarnings); ++i) text += (i == 0 ? "" : ", ") + items[i];
-  return items.size() > kMaxWarnings ? fmt::format("{} and {} more", text, items.size() - kMaxWarnings) : text;
+  for (std::size_t i = 0; i < std::min(items.size(), kMaxInAdvice); ++i) text += (i == 0 ? "" : ", ") + items[i];
+  return items.size() > kMaxInAdvice ? fmt::format("{} and {} more", text, items.size() - kMaxInAdvice) : text;
 }
 
 std::string topic_command(std::string_view action, std::string_view topic) {
