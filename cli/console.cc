@@ -62,10 +62,11 @@ std::string advice_for(const client::Error& error, RequestKind kind, std::string
   return {};
 }
 
-/// Some replies name verbs of the text protocol, which the user of a command has not typed.
+/// Some replies use the words of the text protocol or the API, which the user of a command has not typed.
 std::string in_command_words(std::string text) {
   constexpr std::pair<std::string_view, std::string_view> kWords[] = {
       {", SEEK and FORGET work", ". group reset and group delete work"},
+      {"choose a partition", "choose a partition with --partition"},
       {"LEASE gives its records", "its workers lease its records"},
       {"GET cannot name partition 0 alone: READ it with the group _shared",
        "get cannot name partition 0 alone: use consume --partition 0"}};

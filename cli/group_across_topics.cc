@@ -125,10 +125,6 @@ client::Result<OrderedJson> reset_in_topic(client::Connection& connection, const
     if (auto planned = call_api(connection, "POST", path, parameters)) moved = std::move(planned);
   }
   if (moved) (*moved)["topic"] = topic.first;
-  constexpr std::string_view kAdvice = "choose a partition";
-  if (const std::size_t at = moved ? std::string::npos : moved.error().text.find(kAdvice); at != std::string::npos) {
-    moved.error().text.insert(at + kAdvice.size(), " with --partition");
-  }
   return moved;
 }
 
