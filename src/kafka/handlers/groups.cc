@@ -14,9 +14,12 @@
 #include "kafka/brokers.h"
 #include "kafka/handlers/admin_call.h"
 #include "kafka/handlers/joint_response.h"
+#include "kafka/handlers/positioned_groups.h"
 #include "kafka/handlers/share.h"
 #include "kafka/handlers/transactions.h"
 #include "kafka/redirects.h"
+#include "metadata/await_barrier.h"
+#include "metadata/scan.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 
 namespace walrus::kafka {
@@ -137,8 +140,8 @@ io::Flow<std::vector<consumer_groups::GroupSummary>> list_some_groups(const Cont
 }
 
 /// The strings of `group_response` are views into `kept`.
-io::Flow<> describe_group(const Context& context, const Caller& caller, std::int16_t version, bool with_operations,
-                          consumer_groups::GroupDescription& kept, DescribeGroupsResponse::Group& group_response) {
+io::Flow<> describe_group(const Context& context, const Caller& caller, consumer_groups::GroupDescription& kept,
+                          DescribeGroupsResponse::Group& group_response) {
   const std::string_view name = group_response.name;
   group_response.error = group_error(caller, Operation::kDescribe, name);
   if (group_response.error != KafkaError::kNone) co_return;
@@ -148,20 +151,45 @@ io::Flow<> describe_group(const Context& context, const Caller& caller, std::int
   if (error == GroupError::kNone) group_response = described(kept);
   group_response.name = name;
   group_response.error = code_of(error);
-  if (group_response.state == "Dead" && version >= 6) {
-    refuse(group_response, KafkaError::kGroupIdNotFound, "there is no such classic group");
-  }
-  if (group_response.error != KafkaError::kNone) co_return;
-  group_response.operations =
-      with_operations ? caller.allowed_operations(metadata::Resource::kGroup, name) : kOperationsNotKnown;
 }
 
-io::Flow<> delete_group(const Context& context, const Caller& caller, DeleteGroupsResponse::Group& group_response) {
+/// Corrects the state of the groups that their coordinator does not know, but that have been positioned.
+io::Flow<> describe_positioned(const Context& context, DescribeGroupsResponse& response) {
+  const metadata::ViewPtr view = context.metadata.view();
+  const auto is_unknown = [&](const DescribeGroupsResponse::Group& group) {
+    return group.error == KafkaError::kNone && group.state == "Dead" &&
+           !metadata::find_consumer_group(*view, group.name);
+  };
+  if (std::ranges::none_of(response.groups, is_unknown)) co_return;
+  const PositionedGroups positioned = co_await find_positioned_groups(context, view);
+  for (DescribeGroupsResponse::Group& group : response.groups) {
+    if (is_unknown(group) && positioned.contains(group.name)) group.state = "Empty";
+  }
+}
+
+/// The positioned groups that this node will coordinate.
+io::Flow<std::vector<consumer_groups::GroupSummary>> list_positioned(const Context& context) {
+  const metadata::ViewPtr view = context.metadata.view();
+  const PositionedGroups positioned = co_await find_positioned_groups(context, view);
+  std::vector<consumer_groups::GroupSummary> listed;
+  for (const auto& [name, partitions] : positioned) {
+    if (metadata::find_consumer_group(*view, name) || metadata::coordinator_of(*view, name) != context.self) continue;
+    listed.push_back({.name = name, .state = "Empty", .type = name_of(metadata::GroupType::kClassic)});
+  }
+  co_return listed;
+}
+
+io::Flow<> delete_group(const Context& context, const Caller& caller, const PositionedGroups& positioned,
+                        DeleteGroupsResponse::Group& group_response) {
   const std::string& name = group_response.name;
   KafkaError error = group_error(caller, Operation::kDelete, name);
   if (error == KafkaError::kNone) error = co_await delete_share_queues(context, name);
   if (error == KafkaError::kNone) {
     error = code_of(co_await ask_coordinator<GroupError>(context, name, &Coordinator::change, plan_deletion));
+  }
+  const auto cursors = positioned.find(name);
+  if (cursors != positioned.end() && (error == KafkaError::kNone || error == KafkaError::kGroupIdNotFound)) {
+    error = co_await forget_in_partitions(context, name, cursors->second);
   }
   audit_change(context, caller, "delete group " + name, error);
   group_response.error = error;
@@ -287,9 +315,10 @@ io::Flow<> handle_list_groups(const Context& context, const Caller& caller, cons
   const auto list = [&](std::size_t i) {
     return io::then(list_some_groups(context, i / slices, i % slices, slices), add);
   };
-  if (co_await for_each_item(context, caller, slices * context.coordinators.shards.size(), Concurrency::kScans, list)) {
-    responder.send(response);
-  }
+  const std::size_t scans = slices * context.coordinators.shards.size();
+  if (!co_await for_each_item(context, caller, scans, Concurrency::kScans, list)) co_return;
+  if (states.passes("Empty") && types.passes("classic")) add(co_await list_positioned(context));
+  responder.send(response);
 }
 
 io::Flow<> handle_describe_groups(const Context& context, const Caller& caller, const DescribeGroupsRequest& request,
@@ -297,17 +326,30 @@ io::Flow<> handle_describe_groups(const Context& context, const Caller& caller, 
   DescribeGroupsResponse response;
   for (const std::string_view name : request.groups) response.groups.push_back({.name = name});
   std::vector<consumer_groups::GroupDescription> kept(request.groups.size());
-  const auto describe = [&](std::size_t i) {
-    return describe_group(context, caller, responder.version(), request.with_operations, kept[i], response.groups[i]);
-  };
-  if (co_await for_each_item(context, caller, kept.size(), Concurrency::kLookups, describe)) responder.send(response);
+  const auto describe = [&](std::size_t i) { return describe_group(context, caller, kept[i], response.groups[i]); };
+  if (!co_await for_each_item(context, caller, kept.size(), Concurrency::kLookups, describe)) co_return;
+  co_await describe_positioned(context, response);
+  co_await metadata::scan_in_steps(context.loop, kept.size(), [&](std::size_t i) {
+    DescribeGroupsResponse::Group& group = response.groups[i];
+    if (group.state == "Dead" && responder.version() >= 6) {
+      refuse(group, KafkaError::kGroupIdNotFound, "there is no such classic group");
+    }
+    if (group.error == KafkaError::kNone) {
+      group.operations = request.with_operations ? caller.allowed_operations(metadata::Resource::kGroup, group.name)
+                                                 : kOperationsNotKnown;
+    }
+    return 1;
+  });
+  responder.send(response);
 }
 
 io::Flow<> handle_delete_groups(const Context& context, const Caller& caller, const DeleteGroupsRequest& request,
                                 Responder responder) {
   DeleteGroupsResponse response;
   for (const std::string_view name : request.groups) response.groups.push_back({.name = std::string(name)});
-  const auto remove = [&](std::size_t i) { return delete_group(context, caller, response.groups[i]); };
+  co_await metadata::await_barrier(context.metadata);  // if it fails, so does the coordinator's
+  const PositionedGroups positioned = co_await find_positioned_groups(context, context.metadata.view());
+  const auto remove = [&](std::size_t i) { return delete_group(context, caller, positioned, response.groups[i]); };
   if (co_await for_each_change(context, caller, request.groups.size(), Concurrency::kChanges, remove)) {
     responder.send(response);
   }

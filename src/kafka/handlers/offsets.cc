@@ -1,7 +1,11 @@
 // OffsetCommit, TxnOffsetCommit, OffsetFetch and OffsetDelete (groups.h).
+#include <cstddef>
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
+#include <span>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -10,6 +14,7 @@
 #include "kafka/handlers/admin_call.h"
 #include "kafka/handlers/groups.h"
 #include "kafka/handlers/joint_response.h"
+#include "kafka/handlers/positioned_groups.h"
 #include "kafka/handlers/transactions.h"
 #include "kafka/partitions.h"
 #include "metadata/await_barrier.h"
@@ -257,6 +262,44 @@ io::Flow<> fetch_group_offsets(const Context& context, const Caller& caller,
   if (stable && !planted(PlantedBug::kPendingOffsetIsStable)) withhold_unstable(*view, group_response);
 }
 
+/// Answers the requests for all offsets of groups that have only been positioned.
+io::Flow<> fetch_positioned(const Context& context, const Caller& caller,
+                            std::span<const OffsetFetchRequest::Group> requests,
+                            std::span<OffsetFetchResponse::Group> responses) {
+  const metadata::ViewPtr view = context.metadata.view();
+  std::optional<PositionedGroups> positioned;
+  for (std::size_t i = 0; i < requests.size(); ++i) {
+    auto& topics = responses[i].topics;
+    if (requests[i].topics || responses[i].error != KafkaError::kNone || !topics.empty()) continue;
+    if (metadata::find_consumer_group(*view, requests[i].name)) continue;
+    if (!positioned) positioned = co_await find_positioned_groups(context, view);
+    const auto found = positioned->find(requests[i].name);
+    if (found == positioned->end()) continue;
+    for (const metadata::PartitionPtr& partition : found->second) {
+      const metadata::TopicInfo& topic = *partition->topic;
+      if (topics.empty() || topics.back().name != topic.name) {
+        if (!caller.may(Operation::kDescribe, metadata::Resource::kTopic, topic.name)) continue;
+        topics.push_back({.name = topic.name, .id = topic_uuid(*view, topic)});
+      }
+      const Offset offset = view->groups(*partition)->get(found->first).offset;
+      topics.back().partitions.push_back({.partition = static_cast<std::int32_t>(partition->index),
+                                          .offset = static_cast<std::int64_t>(offset.value())});
+    }
+  }
+}
+
+/// OffsetDelete for a group that its coordinator does not know.
+io::Flow<KafkaError> delete_positioned(const Context& context, std::string name, const OffsetDeletion& deletion) {
+  const metadata::ViewPtr view = context.metadata.view();
+  if (metadata::find_consumer_group(*view, name)) co_return KafkaError::kGroupIdNotFound;
+  PositionedGroups positioned = co_await find_positioned_groups(context, view);
+  if (!positioned.contains(name)) co_return KafkaError::kGroupIdNotFound;
+  std::set<PartitionId> chosen;
+  for (const OffsetDeletion::Offset& offset : deletion.offsets) chosen.insert(offset.partition_id);
+  std::erase_if(positioned[name], [&](const metadata::PartitionPtr& one) { return !chosen.contains(one->id); });
+  co_return co_await forget_in_partitions(context, name, positioned[name]);
+}
+
 }  // namespace
 
 io::Flow<> handle_offset_commit(const Context& context, const Caller& caller, const OffsetCommitRequest& request,
@@ -298,7 +341,14 @@ io::Flow<> handle_offset_fetch(const Context& context, const Caller& caller, con
   if (!co_await for_each_item(context, caller, many ? request.groups.size() : 1, Concurrency::kChanges, fetch)) {
     co_return;
   }
-  if (caught_up) co_return responder.send(response);
+  if (caught_up) {
+    using Requests = std::span<const OffsetFetchRequest::Group>;
+    using Responses = std::span<OffsetFetchResponse::Group>;
+    const Requests requests = many ? Requests(request.groups) : Requests(&request.only, 1);
+    const Responses responses = many ? Responses(response.groups) : Responses(&response.only, 1);
+    co_await fetch_positioned(context, caller, requests, responses);
+    co_return responder.send(response);
+  }
   responder.close_connection({ErrorCode::kUnavailable, "this node cannot know the offsets of groups now"});
 }
 
@@ -320,7 +370,11 @@ io::Flow<> handle_offset_delete(const Context& context, const Caller& caller, co
   each_partition(caller, Operation::kRead, *view, false, request, deletion.response, add);
   const GroupError error = co_await ask_coordinator<GroupError>(context, request.group, &Coordinator::change,
                                                                 std::bind_front(&OffsetDeletion::plan, &deletion));
-  respond(error == GroupError::kNone ? deletion.response : OffsetDeleteResponse{.error = code_of(error)});
+  KafkaError code = code_of(error);
+  if (error == GroupError::kGroupIdNotFound) {
+    code = co_await delete_positioned(context, std::string(request.group), deletion);
+  }
+  respond(code == KafkaError::kNone ? deletion.response : OffsetDeleteResponse{.error = code});
 }
 
 }  // namespace walrus::kafka

@@ -7,6 +7,7 @@
 #include "kafka/handlers/admin_call.h"
 #include "kafka/handlers/groups.h"
 #include "kafka/handlers/joint_response.h"
+#include "kafka/handlers/positioned_groups.h"
 #include "kafka/handlers/share.h"
 #include "kafka/share_queues.h"
 #include "metadata/await_barrier.h"
@@ -42,20 +43,6 @@ io::Flow<ShareGroupState> find_share_group(const Context& context, std::string_v
   if (!co_await metadata::await_barrier(context.metadata)) state.error = KafkaError::kCoordinatorNotAvailable;
   state.view = context.metadata.view();
   co_return state;
-}
-
-/// Gives the error of any partition. It is one change, so it goes on when the client disconnects.
-io::Flow<KafkaError> forget_queues(const Context& context, const std::string& group,
-                                   const std::vector<metadata::PartitionPtr>& partitions) {
-  KafkaError error = KafkaError::kNone;
-  const auto note = [&error](const Result<cursors::GroupResponse>& result) {
-    if (!result && result.error().code != ErrorCode::kTopicNotFound) error = KafkaError::kCoordinatorNotAvailable;
-  };
-  co_await io::for_each(context.loop, partitions.size(), std::to_underlying(Concurrency::kChanges), [&](std::size_t i) {
-    return io::then(await_queue(context, partitions[i]->name, {.verb = cursors::verbs::Forget{}, .group = group}),
-                    note);
-  });
-  co_return error;
 }
 
 /// Adds the topics and partitions that the request is about.
@@ -148,7 +135,7 @@ io::Flow<> forget_topic(const Context& context, const Caller& caller, const std:
     co_return refuse(part, KafkaError::kUnknownTopicOrPartition, "the group has no offsets there");
   }
   part.id = topic_uuid(*view, *found.topic);
-  part.error = co_await forget_queues(context, group, partitions);
+  part.error = co_await forget_in_partitions(context, group, partitions);
   if (part.error == KafkaError::kNone) part.error = co_await forget_subscription(context, group, found.topic->id);
 }
 
@@ -230,7 +217,7 @@ io::Flow<KafkaError> delete_share_queues(const Context& context, const std::stri
   const ShareGroupState state = co_await find_share_group(context, group);
   if (!state.exists) co_return state.error;
   if (const KafkaError error = state.error_unless_empty(); error != KafkaError::kNone) co_return error;
-  co_return co_await forget_queues(context, group, share_partitions(*state.view, group));
+  co_return co_await forget_in_partitions(context, group, share_partitions(*state.view, group));
 }
 
 }  // namespace walrus::kafka
