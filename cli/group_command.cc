@@ -11,6 +11,7 @@
 
 #include "base/standard_streams.h"
 #include "base/text_encoding.h"
+#include "cli/api.h"
 #include "cli/console.h"
 #include "cli/group_across_topics.h"
 #include "cli/one_off.h"
@@ -128,6 +129,54 @@ std::string shown_kind(const std::string& kind) { return kind == "text" ? "curso
 constexpr const char* kNoOffsetNote =
     "\n* includes all records of partitions in which the group has not committed yet\n";
 
+/// A cursor or work queue arises in a partition at its first use there, and then reads from the start. Adds the rows
+/// that it lacks to `listings`, which are the replies to CURSORS for the topic's partitions.
+client::Result<void> add_unread_partitions(client::Connection& connection, const std::string& topic,
+                                           std::vector<OrderedJson>& listings) {
+  std::map<std::string, std::string> kinds;
+  for (const OrderedJson& listing : listings) {
+    for (const OrderedJson& group : listing) {
+      if (group.contains("kind")) continue;
+      std::string& kind = kinds[group.value("group", std::string())];
+      if (kind.empty() || kind == "text" || kind_of(group) == "share") kind = kind_of(group);
+    }
+  }
+  std::erase_if(kinds, [](const auto& one) { return one.second == "share"; });  // it chooses its start itself
+  for (std::uint32_t partition = 0; partition < listings.size(); ++partition) {
+    OrderedJson& listing = listings[partition];
+    auto missing = kinds;
+    for (const OrderedJson& group : listing) {
+      if (!group.contains("kind")) missing.erase(group.value("group", std::string()));
+    }
+    if (missing.empty() || listing.empty()) continue;
+    const auto described = ask_json(connection, "DESCRIBE " + client::partition_name(topic, partition));
+    if (!described) return std::unexpected(described.error());
+    const auto end = listing.front().value("end", std::uint64_t{0});
+    const std::uint64_t start = std::min(end, described->value("start_offset", std::uint64_t{0}));
+    for (const auto& [name, kind] : missing) {
+      listing.push_back({{"group", name}, {"offset", start}, {"committed", start}, {"end", end}, {"lag", end - start}});
+      if (kind != "text") listing.back()["type"] = kind;
+      listing.back()["has_offset"] = false;
+    }
+  }
+  return {};
+}
+
+/// Appends the groups of each partition to `listings`, up to the first failure.
+client::Result<void> list_partitions(client::Connection& connection, const std::string& topic, std::uint32_t partitions,
+                                     std::vector<OrderedJson>& listings) {
+  for (std::uint32_t partition = 0; partition < partitions; ++partition) {
+    auto listing = ask_json(connection, "CURSORS " + client::partition_name(topic, partition));
+    if (!listing && listing.error().kind == client::ErrorKind::kServer && listing.error().may_retry()) {
+      listing.error().text += fmt::format(" ({}), so the lags in this topic are incomplete",
+                                          partitions > 1 ? fmt::format("partition {} of {}", partition, topic) : topic);
+    }
+    if (!listing) return std::unexpected(listing.error());
+    listings.push_back(std::move(*listing));
+  }
+  return add_unread_partitions(connection, topic, listings);
+}
+
 /// One row for each group and topic, with the lag in all partitions.
 ExitStatus list_all(client::Connection& connection, bool as_json) {
   const auto topics = all_topics(connection);
@@ -136,14 +185,13 @@ ExitStatus list_all(client::Connection& connection, bool as_json) {
   std::map<std::tuple<std::string, std::string, std::string>, OrderedJson> sums;
   for (const auto& described : *topics) {
     const std::string topic = described.value("topic", std::string());
-    for (std::uint32_t partition = 0; partition < described.value("partitions", 1U); ++partition) {
-      const auto reply = ask(connection, "CURSORS " + client::partition_name(topic, partition));
-      if (!reply) {
-        status = report(reply.error(), RequestKind::kOther, topic);
-        if (status != ExitStatus::kRefused) return status;
-        break;
-      }
-      for (const OrderedJson& group : OrderedJson::parse(*reply, nullptr, false)) {
+    std::vector<OrderedJson> listings;
+    if (const auto listed = list_partitions(connection, topic, described.value("partitions", 1U), listings); !listed) {
+      status = report(listed.error(), RequestKind::kOther, topic);
+      if (status != ExitStatus::kRefused) return status;
+    }
+    for (const OrderedJson& listing : listings) {
+      for (const OrderedJson& group : listing) {
         const std::string name = group.value("group", std::string());
         if (name == "_shared") continue;  // every topic has GET's cursor
         OrderedJson& sum = sums[{name, topic, kind_of(group)}];
@@ -218,12 +266,13 @@ ExitStatus run_group(client::Connection& connection, const GroupCommandOptions& 
     default:
       break;
   }
+  std::vector<OrderedJson> listings;
+  const auto listed = list_partitions(connection, options.topic, *partitions, listings);
+  if (!listed) return report(listed.error(), RequestKind::kOther, options.topic);
+  if (*partitions == 1) return show(json_line(listings.front()), options);
   std::multimap<std::string, OrderedJson> by_name;
   for (std::uint32_t partition = 0; partition < *partitions; ++partition) {
-    const auto reply = ask(connection, "CURSORS " + client::partition_name(options.topic, partition));
-    if (!reply) return report(reply.error(), RequestKind::kOther, options.topic);
-    if (*partitions == 1) return show(*reply, options);
-    for (OrderedJson& group : OrderedJson::parse(*reply, nullptr, false)) {
+    for (OrderedJson& group : listings[partition]) {
       group["partition"] = partition;
       by_name.emplace(group.value("group", std::string()), std::move(group));
     }

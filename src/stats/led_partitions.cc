@@ -167,6 +167,41 @@ void LedPartitions::add_partitions_without_offset(const LedOfTopic& led, const m
   }
 }
 
+void LedPartitions::count_cursors(Sums& sums, const metadata::Groups& groups,
+                                  const metadata::PartitionInfo& partition) const {
+  for (const auto& [name, group] : groups) {
+    if (name == metadata::kSharedGroup) continue;  // see is_in_use()
+    CursorInTopic& cursor = sums.cursors[{partition.topic->id, name}];
+    if (group.queue) cursor.kind = GroupFigures::QUEUE;
+    cursor.of_share_group = cursor.of_share_group || group.of_share_group();
+    ++cursor.partitions;
+    if (partition.last().leader != self_) continue;
+    ++cursor.led;
+    cursor.records += end_of(partition) - partition.start();
+  }
+}
+
+std::size_t LedPartitions::add_unread_partitions(Sums& sums, const metadata::View& view, const CursorKey& key,
+                                                 const CursorInTopic& cursor) {
+  const metadata::TopicPtr topic = view.find_topic(key.first);
+  if (!topic || cursor.of_share_group || cursor.partitions >= topic->partitions) return 1;
+  const std::string name(key.second);
+  const metadata::ConsumerGroupPtr heir = metadata::find_consumer_group(view, name);
+  if (heir && cursor.kind == GroupFigures::CURSOR && metadata::inherits_cursors(view, *heir, *topic)) return 1;
+  std::size_t entries = sums.led.contains(topic->id) ? 1 : topic->partitions;
+  const LedOfTopic& led = led_of(sums, view, *topic);
+  if (led.partitions <= cursor.led) return entries;
+  GroupFigures& row = row_of(sums.text_groups, topic->name, name, cursor.kind);
+  row.set_partitions_without_offset(led.partitions - cursor.led);
+  row.set_partitions(row.partitions() + row.partitions_without_offset());
+  row.set_lag_records(row.lag_records() + led.records - std::min(led.records, cursor.records));
+  for (const metadata::PartitionPtr& partition : led.with_records) {
+    ++entries;
+    if (!view.groups(*partition)->contains(name) && !add_age(row, *partition, partition->start(), true)) break;
+  }
+  return entries;
+}
+
 void LedPartitions::add_kafka_group(Sums& sums, const metadata::View& view, const std::string& name,
                                     const metadata::ConsumerGroup& group) {
   const bool is_share = group.type == metadata::GroupType::kShare;
@@ -224,7 +259,9 @@ std::size_t LedPartitions::add_stripe(Sums& sums, const metadata::View& view, co
     if (std::ranges::all_of(*of_partition, is_untouched_cursor)) continue;
     entries += of_partition->size();
     const metadata::PartitionPtr partition = view.find_partition(id);
-    if (partition && add_text_groups(sums.text_groups, view, *of_partition, *partition)) sums.with_groups.insert(id);
+    if (!partition) continue;
+    if (add_text_groups(sums.text_groups, view, *of_partition, *partition)) sums.with_groups.insert(id);
+    count_cursors(sums, *of_partition, *partition);
   }
   for (const auto& [name, partition] : stripe.partitions) {
     if (partition->last().leader != self_) continue;
@@ -256,7 +293,11 @@ io::Flow<LedPartitions::Figures> LedPartitions::measure(io::Loop& loop, metadata
   Sums sums;
   const std::size_t entries = co_await metadata::scan_in_steps(
       loop, metadata::View::kStripes, [&](std::size_t i) { return add_stripe(sums, *view, view->stripe(i)); });
-  sums.figures.entries = entries;
+  const std::size_t unread = co_await metadata::scan_in_steps(loop, sums.cursors.size(), [&](std::size_t) {
+    const auto cursor = sums.cursors.extract(sums.cursors.begin());
+    return add_unread_partitions(sums, *view, cursor.key(), cursor.mapped());
+  });
+  sums.figures.entries = entries + unread;
   GroupRows& rows = sums.text_groups;
   std::erase_if(dead_letters_, [&](const auto& entry) { return !rows.contains(entry.first); });
   for (const auto& [key, count] : dead_letters_) {

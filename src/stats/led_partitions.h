@@ -81,9 +81,19 @@ class LedPartitions {
     std::uint32_t offsets = 0;  // the group's offsets in all partitions of the topic
     std::uint64_t records = 0;  // the records in the partitions that `row` counts
   };
+  /// A cursor or work queue in one topic. It arises in a partition at its first use there, and reads from the start.
+  struct CursorInTopic {
+    GroupFigures::Kind kind = GroupFigures::CURSOR;
+    bool of_share_group = false;   // which chooses its start itself
+    std::uint32_t partitions = 0;  // in which it exists
+    std::uint32_t led = 0;         // those of them that this node leads
+    std::uint64_t records = 0;     // in the latter
+  };
+  using CursorKey = std::pair<PartitionId, std::string_view>;  // the topic, and the name in the measured view
   struct Sums {
     Figures figures;
     GroupRows text_groups;  // each row is complete only at the end of the scan
+    std::map<CursorKey, CursorInTopic> cursors;
     WorstGroups groups;
     std::unordered_set<PartitionId> with_groups;
     std::unordered_map<PartitionId, TopicFigures> topics;
@@ -95,6 +105,10 @@ class LedPartitions {
   void add_kafka_group(Sums& sums, const metadata::View& view, const std::string& name,
                        const metadata::ConsumerGroup& group);
   void add_partitions_without_offset(const LedOfTopic& led, const metadata::ConsumerGroup& group, GroupInTopic& to);
+  void count_cursors(Sums& sums, const metadata::Groups& groups, const metadata::PartitionInfo& partition) const;
+  /// Adds the partitions in which the cursor does not exist yet. Returns how many entries it has read.
+  std::size_t add_unread_partitions(Sums& sums, const metadata::View& view, const CursorKey& key,
+                                    const CursorInTopic& cursor);
   const LedOfTopic& led_of(Sums& sums, const metadata::View& view, const metadata::TopicInfo& topic) const;
   Figures finish(Sums sums);
   /// Null when the partition's open segment has not been sampled yet.

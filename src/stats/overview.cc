@@ -168,7 +168,9 @@ Json group_row(const metadata::View& view, const GroupFigures& group) {
     row["dropped"] = group.dropped();
     row["dead_waiting"] = group.dead_waiting();
   }
-  if (group.kind() == GroupFigures::KAFKA) row["partitions_without_offset"] = group.partitions_without_offset();
+  if (group.kind() == GroupFigures::KAFKA || group.partitions_without_offset() > 0) {
+    row["partitions_without_offset"] = group.partitions_without_offset();
+  }
   if (const metadata::ConsumerGroupPtr kafka = kafka_group_of(view, group)) {
     row["type"] = name_of(kafka->type);
     row["members"] = kafka->members;

@@ -211,6 +211,38 @@ class GroupNames(SettingsCase, VersionsCase):
         consumer.commit(offsets=[TopicPartition("t", 2, 1)], asynchronous=False)
         self.assertEqual(self.offsets(node), {("t", 0): 10, ("t", 1): 8, ("t", 2): 1})
 
+    def test_a_positioned_group_is_an_empty_group_for_kafka_and_a_cursor_lags_in_all_partitions(self):
+        node = self.start()
+        self.cli(node, "topic", "create", "t", "partitions=3")
+        for partition in range(3):
+            self.fill(node, f"t#{partition}", 10)
+        self.cli(node, "topic", "trim", "t", "--partition", "2", "--before", "3", "--yes")
+        self.cli(node, "group", "reset", "billing", "-t", "t", "--to", "latest")
+        self.cli(node, "group", "reset", "reader", "-t", "t", "-p", "0", "--to", "0")
+        Client([node]).ask("COMMIT t#0 reader 4")
+        until(lambda: 'walrus_group_lag_records{topic="t",group="reader",kind="cursor"} 23\n' in http(node, "GET", "/metrics"), "all count")
+        self.assertRegex(self.cli(node, "group", "list"), r"reader +t +cursor +- +23\*")
+        self.assertRegex(self.cli(node, "group", "list", "t"), r"reader +2 +- +- +10 +7\n")
+        self.assertRegex(self.cli(node, "group", "describe", "reader"), r"lag +23\n")
+
+        client = self.client(node.kafka_port)
+
+        def states():
+            listed = {group["GroupId"]: group["GroupState"] for group in client.ask("ListGroups", 4, {})["Groups"]}
+            return listed, [group["GroupState"] for group in client.ask("DescribeGroups", 5, {"Groups": ["billing", "reader"]})["Groups"]]
+
+        def delete():
+            return [group["ErrorCode"] for group in client.ask("DeleteGroups", 2, {"GroupsNames": ["billing", "reader"]})["Results"]]
+
+        self.assertEqual(states(), ({"billing": "Empty"}, ["Empty", "Dead"]))
+        self.assertEqual(client.ask("ListGroups", 4, {"StatesFilter": ["Stable"]})["Groups"], [])
+        one = {"GroupId": "billing", "Topics": [{"Name": "t", "Partitions": [{"PartitionIndex": 1}]}]}
+        self.assertEqual(client.ask("OffsetDelete", 0, one)["ErrorCode"], 0)
+        self.assertEqual(self.offsets(node), {("t", 0): 10, ("t", 2): 10})
+        self.assertEqual(delete(), [0, 69])
+        self.assertEqual((states(), self.offsets(node), self.rows(node), delete()), (({}, ["Dead", "Dead"]), {}, [], [69, 69]))
+        self.assertRegex(self.cli(node, "group", "describe", "reader"), r"lag +23\n")
+
     def test_a_reset_moves_the_consumer_group_in_a_topic_that_it_has_not_read(self):
         node = self.start()
         for topic in ("t", "stock", "early", "audit"):
