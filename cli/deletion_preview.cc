@@ -37,6 +37,7 @@ std::string topic_loss_text(const nlohmann::json& topic) {
   }
   if (const std::uint64_t unknown = count(topic, "uncounted_partitions"); unknown > 0) {
     text += fmt::format("{}: what is deleted in {} of its partitions could not be counted.\n", name, unknown);
+    text += fmt::format("  To see which of them lack a node: walrus-cli topic describe {}\n", name);
   }
   return text;
 }

@@ -142,6 +142,8 @@ class ThreeNodes(ApiCase):
         listed = json.loads(Client([api.node]).ask("TOPICS"))["topics"][0]
         self.assertEqual((listed["topic"], listed["segments"] >= 3, listed["copies_up"]), ("lone", True, 0))
         self.assertIsNone(api("GET /topics/lone/partitions")["partitions"][lost["partition"]]["end"])
+        self.refused(api.send("POST /topics/lone/trim", partition=lost["partition"], before="latest", dry_run="true"), 503,
+                     f"partition {lost['partition']} of lone: its only replica is on node {lost['leader']}, which is down")
         answer = api.with_headers(NDJSON).send("POST /topics/lone/records", lines({"partition": n, "value": "y"} for n in range(3)))
         self.assertEqual(answer.status, 207)
         self.assertEqual(answer.body["partitions"][lost["partition"]]["problem"]["status"], 503)

@@ -2,10 +2,13 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -53,10 +56,7 @@ io::Flow<Standings> find_standings(Exchange& exchange, const Partitions& partiti
     for (std::size_t i = 0; i < some.size(); ++i) {
       if (!listings[i]) {
         found.unanswered.push_back(some[i]->index);
-        found.error = found.error.value_or(listings[i].error());
-        if (found.error->code == ErrorCode::kOutcomeUnknown) {
-          found.error->code = ErrorCode::kUnavailable;  // nothing was changed
-        }
+        if (!found.error) found.error = unanswered_by(*exchange.context.metadata.view(), *some[i], listings[i].error());
         continue;
       }
       for (const cursors::GroupRow& row : listings[i]->groups) {
@@ -136,6 +136,22 @@ Json group_json(const metadata::View& view, const stats::GroupFigures& group) {
   if (kafka && (kafka->members == 0 || kafka->has_stored_members())) {
     row["state"] = consumer_groups::Membership(*kafka, {}).state_name();
   }
+  return row;
+}
+
+/// A group in some of its topics, the one furthest behind first.
+using ListedGroup = std::vector<const stats::GroupFigures*>;
+
+Json merged_group_json(const metadata::View& view, const ListedGroup& group) {
+  Json row = group_json(view, *group.front());
+  for (std::size_t i = 1; i < group.size(); ++i) {
+    const Json other = stats::group_row(view, *group[i]);
+    for (const char* sum :
+         {"lag_records", "leased", "failed", "dead", "dropped", "dead_waiting", "partitions_without_offset"}) {
+      if (other.contains(sum)) row[sum] = row.value(sum, std::uint64_t{0}) + other.value(sum, std::uint64_t{0});
+    }
+  }
+  row["topic_count"] = group.size();
   return row;
 }
 
@@ -220,21 +236,35 @@ Handled list_groups(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const std::string sort, exchange.parameters.choice("sort", {"lag", "name", "topic"}));
   const std::string text = lower_case(exchange.parameters.text("q").value_or(""));
   const auto topic = exchange.parameters.text("topic");
+  const auto name = exchange.parameters.text("name");
+  WALRUS_CO_ASSIGN(const bool merges, exchange.parameters.flag("merge"));
   const stats::ClusterFiguresPtr figures = co_await cluster_figures(exchange);
-  std::vector<const stats::GroupFigures*> found;
+  std::vector<ListedGroup> found;
+  std::map<std::pair<std::string_view, int>, std::size_t> places;  // in `found`, by name and kind
   for (const stats::GroupFigures& group : figures->groups) {
-    const bool fits = topic.value_or(group.topic()) == group.topic() &&
-                      (lower_case(group.name()).contains(text) || lower_case(group.topic()).contains(text));
-    if (fits && exchange.viewer().sees(group)) found.push_back(&group);
+    const bool fits = (!topic || *topic == group.topic()) && (!name || *name == group.name());
+    if (!fits || !exchange.viewer().sees(group)) continue;
+    std::size_t place = found.size();
+    if (merges && !group.name().empty()) place = places.try_emplace({group.name(), group.kind()}, place).first->second;
+    if (place == found.size()) found.emplace_back();
+    found[place].push_back(&group);
   }
+  std::erase_if(found, [&](const ListedGroup& group) {
+    return std::ranges::none_of(group, [&](const auto* one) {
+      return lower_case(one->name()).contains(text) || lower_case(one->topic()).contains(text);
+    });
+  });
   if (sort != "lag") {
-    std::ranges::sort(found, {}, [&](const auto* one) {
+    std::ranges::sort(found, {}, [&](const ListedGroup& group) {
+      const stats::GroupFigures* const one = group.front();
       return sort == "name" ? std::tie(one->name(), one->topic()) : std::tie(one->topic(), one->name());
     });
   }
   const metadata::ViewPtr view = exchange.context.metadata.view();
   Json rows = Json::array();
-  for (const stats::GroupFigures* group : page.in(found)) rows.push_back(group_json(*view, *group));
+  for (const ListedGroup& group : page.in(found)) {
+    rows.push_back(merges ? merged_group_json(*view, group) : group_json(*view, *group.front()));
+  }
   co_return json_response(
       {{"groups", std::move(rows)}, {"total", found.size()}, {"coverage", stats::coverage_json(*view, *figures)}});
 }

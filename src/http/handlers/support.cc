@@ -8,6 +8,7 @@
 #include "broker/broker.h"
 #include "broker/deletion_preview.h"
 #include "metadata/await_barrier.h"
+#include "metadata/state/nodes/health.h"
 #include "protocol/name_word.h"
 #include "protocol/words.h"
 
@@ -130,6 +131,24 @@ io::Flow<Result<std::vector<Offset>>> resolve(Exchange& exchange, const Partitio
   co_return offsets;
 }
 
+Error unanswered_by(const metadata::View& view, const metadata::PartitionInfo& partition, Error error) {
+  using enum ErrorCode;
+  if (error.code != kNotLeader && error.code != kUnavailable && error.code != kTimedOut &&
+      error.code != kOutcomeUnknown) {
+    return error;
+  }
+  std::string cause = error.detail.empty() ? "its leader has not answered" : error.detail;
+  if (!metadata::is_available(view, partition)) {
+    std::string down;
+    for (const NodeId node : partition.last().replicas) {
+      if (!view.is_up(node)) down += fmt::format("{}node {}", down.empty() ? "" : " and ", node);
+    }
+    cause = partition.last().replicas.size() == 1 ? fmt::format("its only replica is on {}, which is down", down)
+                                                  : fmt::format("its replicas on {} are down", down);
+  }
+  return {kUnavailable, fmt::format("partition {} of {}: {}", partition.index, partition.topic->name, cause)};
+}
+
 io::Flow<Result<std::vector<Offset>>> resolve_parameter(Exchange& exchange, const Partitions& partitions,
                                                         std::string name) {
   WALRUS_CO_ASSIGN(const std::string text, exchange.parameters.required(name));
@@ -139,8 +158,12 @@ io::Flow<Result<std::vector<Offset>>> resolve_parameter(Exchange& exchange, cons
     co_return fail(ErrorCode::kInvalidArgument,
                    fmt::format("{} has no offset for partition {}", name, partition->index));
   }
-  WALRUS_CO_ASSIGN(const std::vector<Offset> ends,
-                   all_or_first_error(co_await find_ends(exchange, partitions, Isolation::kReadUncommitted)));
+  const std::vector<Result<Offset>> found = co_await find_ends(exchange, partitions, Isolation::kReadUncommitted);
+  std::vector<Offset> ends;
+  for (std::size_t i = 0; i < found.size(); ++i) {
+    if (!found[i]) co_return fail(unanswered_by(*exchange.context.metadata.view(), *partitions[i], found[i].error()));
+    ends.push_back(*found[i]);
+  }
   WALRUS_CO_ASSIGN(std::vector<Offset> offsets, co_await resolve(exchange, partitions, position, ends));
   for (std::size_t i = 0; i < offsets.size(); ++i) {
     const bool is_time = position.in_each && position.in_each->kind == protocol::Position::Kind::kTime;

@@ -36,6 +36,8 @@ io::Flow<std::vector<Result<Offset>>> find_ends(Exchange& exchange, const Partit
 /// leaves out gets its start offset.
 io::Flow<Result<std::vector<Offset>>> resolve(Exchange& exchange, const Partitions& partitions,
                                               const TopicPosition& position, const std::vector<Offset>& ends);
+/// The error of a read that the partition has not answered, with the partition's name and the cause. Others stay as is.
+Error unanswered_by(const metadata::View& view, const metadata::PartitionInfo& partition, Error error);
 /// Like resolve(), for the position in the parameter `name` and the current ends. kOffsetOutOfRange past an end.
 io::Flow<Result<std::vector<Offset>>> resolve_parameter(Exchange& exchange, const Partitions& partitions,
                                                         std::string name);
