@@ -158,6 +158,12 @@ Connection::Taken Connection::take(std::string_view& input) {
   return Taken::kAll;
 }
 
+/// Kafka clients only see the connection close.
+void Connection::refuse(const Error& /*error*/) {
+  const std::string_view input = session_.buffered_input();
+  if (input.size() > kLengthBytes && is_text_request(input)) refuse_text_client();
+}
+
 Connection::Taken Connection::refuse_text_client() {
   std::string reply;
   protocol::append_frame(reply,

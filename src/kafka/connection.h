@@ -57,7 +57,7 @@ class Connection final : public net::ClientProtocol {
   bool may_resume() const override;
   bool was_delayed() override { return open_ && open_->is_delayed.exchange(false); }
   void begin_taken() override {}
-  void refuse(const Error&) override {}  // Kafka clients only see the connection close
+  void refuse(const Error& error) override;
   void on_closed() override;
   bool drops_waiting() const override { return true; }
 

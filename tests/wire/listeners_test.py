@@ -2,6 +2,7 @@
 
 import socket
 import ssl
+import types
 import struct
 import time
 
@@ -52,6 +53,10 @@ class ListenersTest(VersionsCase):
         root.create("logs")
         self.assertEqual(self.client(secured).metadata(), CLOSED)
         self.await_log(node, "client 127.0.0.1: it does not speak TLS")
+        for words in [], self.login:
+            astray = self.try_cli(types.SimpleNamespace(port=secured), "node", "list", login=words)
+            self.assertEqual(astray.returncode, 3, astray.stderr)
+            self.assertRegex(astray.stderr, f"wrong port.*--client-port, which is {node.port}")
         inside = self.client(secured)
         inside.socket = self.enterContext(tls.wrap_socket(inside.socket, server_hostname="127.0.0.1"))
         self.assertEqual(inside.metadata()["Brokers"][0]["Port"], secured)

@@ -3,6 +3,7 @@
 #include <boost/asio/error.hpp>
 
 #include <algorithm>
+#include <array>
 #include <span>
 #include <utility>
 
@@ -17,6 +18,8 @@ constexpr int kClientReadsPerTurn = 4;
 constexpr std::size_t kClientBytesPerTurn = 4 * limits::kMiB;
 /// An input buffer larger than this is freed as soon as it is empty.
 constexpr std::size_t kKeptInputBytes = 2 * limits::kClientReadBytes;
+/// Enough for a protocol to tell from buffered_input() whether the client that it refuses speaks another one.
+constexpr std::size_t kRefusedInputBytes = 8;
 
 }  // namespace
 
@@ -45,9 +48,17 @@ void ClientSession::start() {
 
 void ClientSession::refuse(const Error& error) {
   if (opening_.defers_refusal(error)) return start();
+  const bool has_sent = used_;  // then the refusal was deferred, and the session has started
   end();
-  start();
+  if (has_sent) {
+    std::array<char, kRefusedInputBytes> first{};
+    Socket::Error ignored;
+    input_.append({first.data(), socket_.read(first, ignored)});
+  } else {
+    start();
+  }
   protocol_->refuse(error);
+  input_.release();
 }
 
 void ClientSession::end() {

@@ -38,8 +38,7 @@ bool SessionOpening::decide() {
     log_refusal(fmt::format("client {}: it does not speak TLS, which this port requires", session_.client_address()));
   }
   if (!refusal_) return true;
-  session_.end();
-  session_.protocol().refuse(*refusal_);
+  session_.refuse(*refusal_);
   return true;
 }
 
