@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include <utility>
 
+#include "base/kafka_topic_name.h"
 #include "cli/changes.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
@@ -60,10 +61,10 @@ ExitStatus create(client::Connection& connection, const TopicCommandOptions& opt
   if (before && *before) {
     return print_changes({}, options.json, fmt::format("the topic {} exists already", options.topic), "OK");
   }
-  constexpr std::string_view kOfKafka = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
-  if (options.topic.find_first_not_of(kOfKafka) != std::string::npos) {
+  if (!is_kafka_topic_name(options.topic)) {
     print_error(
-        "Kafka's clients cannot see this topic: their names have only letters, digits, dots, underscores and dashes");
+        "Kafka's clients cannot see this topic: their names have only letters, digits, dots, underscores and dashes, "
+        "and are neither . nor ..");
   }
   const auto after = before ? read_topic_values(connection, options.topic) : before;
   if (!after) return print_unknown_change(options, after.error());

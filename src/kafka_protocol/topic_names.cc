@@ -1,15 +1,9 @@
 #include "kafka_protocol/topic_names.h"
 
-#include <algorithm>
-
-#include "base/limits.h"
+#include "base/kafka_topic_name.h"
 
 namespace walrus::kafka {
 namespace {
-
-bool valid_character(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '_' || c == '-';
-}
 
 /// The cluster's half of a topic id. Its top bit is clear, so that no id begins with a dash when tools print it.
 std::uint64_t cluster_half(const metadata::View& view) { return view.cluster_id().high() >> 1; }
@@ -27,10 +21,7 @@ bool is_ahead_of(const metadata::View& view, const Uuid& id) {
   return id.high() == cluster_half(view) && id.low() > view.version();
 }
 
-bool valid_topic(std::string_view name) {
-  return !name.empty() && name.size() <= limits::kMaxTopicNameBytes && name != "." && name != ".." &&
-         std::ranges::all_of(name, valid_character);
-}
+bool valid_topic(std::string_view name) { return is_kafka_topic_name(name); }
 
 metadata::PartitionPtr find_partition(const metadata::View& view, std::string_view topic, std::int32_t partition) {
   const metadata::TopicPtr found = partition < 0 ? nullptr : find_topic(view, topic);
