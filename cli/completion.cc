@@ -66,8 +66,17 @@ void add_cases(const CLI::App& app, const std::string& path, const std::vector<c
 }
 
 constexpr std::string_view kBashHead = R"text(# bash completion for walrus-cli, made by `walrus-cli completion bash`
-_walrus_cli_names() { # topic, or group TOPIC: of the cluster that the line names
+_walrus_cli_names() { # profile; or topic, or group TOPIC: of the cluster that the line names
   local -a ask
+  local file=""
+  if [ "$1" = profile ]; then
+    for file in "${XDG_CONFIG_HOME:-$HOME/.config}"/walrus/*.toml; do
+      [ -f "$file" ] || continue
+      file="${file##*/}"
+      printf '%s\n' "${file%.toml}"
+    done
+    return
+  fi
   ask=("${typed[0]}")
   type "${typed[0]}" >/dev/null 2>&1 || ask=(walrus-cli)
   ask+=(--timeout 1)
@@ -99,13 +108,14 @@ _walrus_cli() {
   _walrus_cli_words ""
   for ((i = 1; i < last; i++)); do
     word="${typed[i]}"
-    if [[ "$word" == --addr=* ]]; then
-      address="${word#--addr=}"
+    if [[ "$word" == --addr=* || "$word" == --bootstrap-server=* ]]; then
+      address="${word#*=}"
     elif [[ "$word" == --profile=* ]]; then
       profile="${word#--profile=}"
     elif [[ "$word" == -* && " $valued " == *" $word "* ]]; then
       i=$((i + 1))
-      if ((i == last)); then asked_for="$word"; elif [ "$word" = --addr ]; then address="${typed[i]}"; fi
+      ((i != last)) || asked_for="$word"
+      [[ "$word" != --addr && "$word" != --bootstrap-server ]] || address="${typed[i]}"
       [ "$word" != --profile ] || profile="${typed[i]}"
     elif [[ "$word" == -* ]]; then
       continue
@@ -128,7 +138,9 @@ _walrus_cli() {
   fi
   # An address with something in it that only the shell can tell: better no names than those of another cluster.
   [[ "$address" != *[\$\`]* ]] || kind=-
-  if [ "$kind" = topic ] || [ "$kind" = group ]; then
+  [ "$asked_for" != --profile ] || kind=profile
+  [[ "$word" != --profile=* ]] || kind=profile lead=--profile=
+  if [[ "$kind" == topic || "$kind" == group || "$kind" == profile ]]; then
     # Of a word with : or = in it bash replaces only what stands behind.
     [[ "${COMP_WORDBREAKS-}" == *:* && "$word" == *[:=]* ]] && cut="${word%"${word##*[:=]}"}"
     # Whoever reaches the cluster names topics: compgen -W would expand, and so run, what stands in their names.

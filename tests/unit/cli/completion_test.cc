@@ -49,6 +49,8 @@ constexpr std::string_view kReady = "ready> ";
 class TabKey : public ::testing::Test {
  protected:
   TabKey() {
+    std::filesystem::create_directory(configuration_ / "walrus");
+    std::ofstream(configuration_ / "walrus/staging.toml") << "addr = \"" << server_.address() << "\"\n";
     server_.set_script([](std::string_view request) -> Action {
       if (request.starts_with("TOPICS")) {
         return {Action::Kind::kAnswer,
@@ -62,7 +64,7 @@ class TabKey : public ::testing::Test {
   std::vector<std::string> variables() const {
     const std::string programs = std::filesystem::path(WALRUS_PROGRAM).parent_path().string();
     return {"PATH=" + programs + ":/usr/bin:/bin", "WALRUS_ADDR=" + other_.address(), "LC_ALL=C.UTF-8",
-            "PS1=" + std::string(kReady)};
+            "PS1=" + std::string(kReady), "XDG_CONFIG_HOME=" + configuration_.path().string()};
   }
 
   /// Types `line` and a tab, and expects the completion to add `added`.
@@ -81,6 +83,10 @@ class TabKey : public ::testing::Test {
     expect_added(shell, "consume logs --addr " + server_.address() + " --max 5 --group bi", "lling");
     expect_added(shell, "--addr " + server_.address() + " group describe logs bi", "lling");
     expect_added(shell, "--addr " + server_.address() + " topic desc", "ribe");
+    expect_added(shell, "--bootstrap-server " + server_.address() + " get lo", "gs");
+    expect_added(shell, "--profile sta", "ging");
+    expect_added(shell, "topic list --profile=sta", "ging");
+    expect_added(shell, "--profile staging get lo", "gs");
     EXPECT_TRUE(other_.requests().empty());
     expect_added(shell, "consume logs --fol", "low");
     other_.set_script([](std::string_view request) {
@@ -91,6 +97,7 @@ class TabKey : public ::testing::Test {
     EXPECT_THAT(other_.requests(), Contains("TOPICS"));
   }
 
+  const test::TempDir configuration_;
   FakeServer server_;
   FakeServer other_;
 };
