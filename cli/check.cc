@@ -127,6 +127,26 @@ void check_clocks(Checklist& list, const std::vector<NodeReply>& replies) {
   }
 }
 
+/// The node at the other end of the connection asks for one schema. An answer that there is none is as good.
+void check_registry(Checklist& list, client::Connection& connection, const std::string& some_node) {
+  const auto node = call_api(connection, "GET", api_path({"nodes", some_node, "diagnostics"}));
+  const auto names_registry = [](const OrderedJson& setting) {
+    return setting.at("name") == "schema-registry-url" && setting.at("value") != "";
+  };
+  if (!node || std::ranges::none_of(node->at("settings"), names_registry)) return;
+  const auto listed = call_api(connection, "GET", "/v1/topics", {{"max", 1}});
+  if (!listed || listed->at("topics").empty()) {
+    return list.add("schema registry", "not tested: " + (listed ? "there is no topic" : listed.error().text),
+                    "Schemas are read for a topic. Check again when you can read one.");
+  }
+  const std::string topic = listed->at("topics").front().at("name");
+  const auto schema = call_api(connection, "GET", api_path({"topics", topic, "schemas", "1"}), {}, kSelfTestTime);
+  if (schema || schema.error().text.contains("the schema registry has no ")) {
+    return list.add("schema registry", "it answers the node at " + connection.address());
+  }
+  list.add("schema registry", schema.error().text, "Until that is mended, records may be shown without decoding.");
+}
+
 void check_cluster(Checklist& list, const OrderedJson& cluster, const OrderedJson& login, bool has_tls) {
   const OrderedJson& findings = cluster.at("health").at("findings");
   if (findings.empty()) list.add("health", "all is well");
@@ -170,6 +190,7 @@ ExitStatus run_check(const client::Options& connection_options, const OnCallOpti
     check_limits(list, node, tested->at("limits"));
   }
   check_clocks(list, ask_all_nodes(connection_options));
+  if (!nodes->empty()) check_registry(list, connection, nodes->front());
   check_cluster(list, *cluster, *login, connection_options.security.tls || connection_options.endpoints.front().tls);
   return list.print(options.json);
 }

@@ -70,6 +70,8 @@ class Decoding(record_format_test.RecordCase):
         self.assertEqual([json.loads(lines.split("\n")[0])[name] for name in ("key_decoded", "value_decoded")], ["ann", json.loads(TEA)])
         self.cli(self.one, "produce", "copy", "--format", "json", stdin=lines)
         self.assertEqual(self.read("copy"), ORDERS * 2)
+        (self.folder / "login").write_text("ann:wrong")
+        self.assertRegex(self.try_cli(self.one, "check").stdout, "warning +schema registry .*refuses the login")
 
     def test_failures_are_named_and_the_bytes_stay(self):
         self.create(1, "t", "numbered")
