@@ -47,6 +47,8 @@ void add_on_call_commands(CLI::App& app, CommandLine& line) {
                    "the configured level returns after this time (15min); forever: at the next start")
       ->type_name("DURATION")
       ->transform(CLI::Validator(to_milliseconds, ""))
+      ->check(
+          [&options](const std::string&) { return options.level == "default" ? "the level default does not end" : ""; })
       ->needs("level");
   for (CLI::App* command : {check, level}) {
     command->add_option("--node", options.node, "only this node")->check(from_one().description(""));

@@ -134,7 +134,10 @@ ExitStatus run_quota(client::Connection& connection, const QuotaOptions& options
     return report(written.error(), RequestKind::kOther, {});
   }
   auto after = read_quotas(connection);
-  if (!after) return report(ExitStatus::kOk, "it is done; what has changed cannot be shown: " + after.error().text);
+  if (!after) {
+    print_error("it is done; what has changed cannot be shown: " + after.error().text);
+    return options.json ? print_json({{"changes", nullptr}}) : ExitStatus::kOk;
+  }
   const Change change = quota_change(quota->entity, (*before)[quota->entity], (*after)[quota->entity]);
   if (change.values.empty() && (*after)[quota->entity].empty()) {
     return print_changes({}, options.json, "there is no " + change.subject);

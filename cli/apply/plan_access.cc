@@ -98,8 +98,12 @@ client::Result<std::vector<Step>> plan_acls(client::Connection& connection, cons
   const auto reply = login ? ask(connection, "RIGHTS") : std::unexpected(login.error());
   if (!reply) return std::unexpected(reply.error());
   const std::string& user = *login;
-  const ListedAcls listed = parse_listed_acls(*reply).value_or(ListedAcls());
-  const std::set<ListedAcl> present(listed.begin(), listed.end());
+  const auto listed = parse_listed_acls(*reply);
+  if (!listed) {
+    return std::unexpected(
+        client::Error{.kind = client::ErrorKind::kProtocol, .text = "the reply has no list of ACLs"});
+  }
+  const std::set<ListedAcl> present(listed->begin(), listed->end());
   std::set<ListedAcl> wanted;
   for (const ClusterFile::Acl& entry : file.acls) {
     if (!entry.absent) wanted.insert(entry.acl);
