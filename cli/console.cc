@@ -11,12 +11,16 @@
 
 #include "base/standard_streams.h"
 #include "base/text_encoding.h"
+#include "cli/missing_acl.h"
 
 namespace walrus::cli {
 namespace {
 
 constexpr const char* kPortHint =
     "\nIf that happens each time, check that the address has the node's --client-port, not its Kafka port.";
+
+constexpr std::string_view kOnlyTls = "this port takes TLS connections only";
+constexpr const char* kTlsHint = "Add --tls, or --tls-ca FILE if this machine does not trust the nodes' certificates.";
 
 bool colour_on_stderr() {
   const char* terminal = std::getenv("TERM");
@@ -49,9 +53,8 @@ std::string advice_for(const client::Error& error, RequestKind kind, std::string
     return kind == RequestKind::kOther ? "The topics that there are: walrus-cli topic list"
                                        : fmt::format("Create it with: walrus-cli topic create {}", topic);
   }
-  if (error.text.starts_with("not allowed") && error.text.contains(" has no right to ")) {
-    return "No ACL allows it, or one denies it. An administrator sees them with: walrus-cli acl list";
-  }
+  if (error.text.ends_with(kOnlyTls)) return kTlsHint;
+  if (std::string advice = missing_acl_advice(error.text); !advice.empty()) return advice;
   if (client::is_transient(error.text)) {
     if (topic.empty()) return "The cluster is not ready for this yet. Try again in a moment.";
     return "The cluster is not ready for this yet. Try again in a moment. If it stays so: walrus-cli status";
@@ -116,13 +119,13 @@ std::string explain(const client::Error& error, RequestKind kind, std::string_vi
     case client::ErrorKind::kNotSent:
       return text + " Nothing was carried out; try again.";
     case client::ErrorKind::kOutcomeUnknown:
-      // A Kafka port that requires TLS closes the connection without a reply.
+      // An older node's Kafka port closes the connection without a reply.
       return text + "\n" + unknown_outcome(kind, topic) +
              (error.text.contains("closed") || error.text.contains("reset") ? kPortHint : "");
     case client::ErrorKind::kProtocol:
       return text + " Is this the client port of a Walrus node?";
     case client::ErrorKind::kDenied:
-      return text + " Nothing was carried out.";
+      return text + " Nothing was carried out." + (error.text.ends_with(kOnlyTls) ? std::string("\n") + kTlsHint : "");
     case client::ErrorKind::kInvalidRequest:
     case client::ErrorKind::kServer:
     case client::ErrorKind::kOverloaded:

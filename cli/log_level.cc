@@ -31,6 +31,9 @@ ExitStatus run_log_level(client::Connection& connection, const OnCallOptions& op
   ExitStatus status = ExitStatus::kOk;
   for (const std::string& node : *nodes) {
     const auto level = call_api(connection, method, api_path({"nodes", node, "log-level"}), wanted);
+    if (!level && levels.empty() && level.error().text.starts_with("not allowed")) {
+      return report(level.error(), RequestKind::kOther, {});
+    }
     if (!level) {
       status = report(exit_status_of(level.error()), fmt::format("node {}: {}", node, level.error().text));
       continue;

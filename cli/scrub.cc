@@ -11,6 +11,7 @@
 
 #include "cli/all_nodes.h"
 #include "cli/console.h"
+#include "cli/missing_acl.h"
 #include "cli/one_off.h"
 
 namespace walrus::cli {
@@ -85,6 +86,7 @@ ExitStatus run_scrub(const client::Options& connection, const ScrubOptions& opti
       if (failure == "unknown command") failure = "its version scrubs only by itself";
     }
     if (!failure.empty()) print_error(fmt::format("{} does not scrub: {}", reply.address, failure));
+    if (const std::string advice = missing_acl_advice(failure); !advice.empty()) print_error(advice);
   }
   bool all_clean = begun.size() == replies.size();
   for (const BegunScrub& scrub : begun) {

@@ -16,6 +16,7 @@
 #include "cli/apply/commands.h"
 #include "cli/apply/plan.h"
 #include "cli/console.h"
+#include "cli/missing_acl.h"
 #include "cli/one_off.h"
 #include "cli/question.h"
 
@@ -97,6 +98,7 @@ ExitStatus print_outcome(const std::vector<Step>& steps, const ApplyOptions& opt
     json["error"] = step.mistake;
     ++failures;
     print_error(printable(fmt::format("{}: {}", step.change.subject, step.mistake)));
+    if (const std::string advice = missing_acl_advice(step.mistake); !advice.empty()) print_error(advice);
   }
   const ExitStatus printed =
       options.json      ? print_json({{"changes", changes}})

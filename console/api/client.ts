@@ -51,9 +51,16 @@ export function refresh(): void {
   window.dispatchEvent(new Event("walrus-refresh"));
 }
 
+/** A refusal names the operation and resource of the missing ACL, except for the cluster. */
+function withMissingAcl(detail: string): string {
+  if (detail.endsWith("has no right to see the cluster")) return `${detail}. That needs the ACL Describe on the cluster.`;
+  if (!detail.endsWith("has no right to administer the cluster")) return detail;
+  return `${detail}. That needs the ACL Alter on the cluster; defaults and quotas need AlterConfigs, or DescribeConfigs to see them.`;
+}
+
 async function errorOf(response: Response): Promise<ApiError> {
   const problem: { detail?: string; outcome?: string } = await response.json().catch(() => ({}));
-  const detail = problem.detail ?? `${response.status} ${response.statusText}`;
+  const detail = withMissingAcl(problem.detail ?? `${response.status} ${response.statusText}`);
   const isUnknown = problem.outcome === "unknown";
   return new ApiError(isUnknown ? `${detail}. The outcome is unknown: look before you try again.` : detail, response.status);
 }

@@ -132,6 +132,7 @@ class Week(NodeCase):
             self.assertIn(subject, checked)
         self.assertRegex(self.say("log-level debug --for 2s"), r"1 +debug +info")
         until(lambda: re.search(r"1 +info +info", self.say("log-level")), "the configured level returns")
+        self.assertIn("--for: the level default does not end", self.refusal("log-level --for 1h DEFAULT", 2))
         path = self.folder / "bundle.json"
         self.say(f"support-bundle -o {path}")
         self.assertEqual(os.stat(path).st_mode & 0o777, 0o600)
@@ -144,13 +145,15 @@ class Week(NodeCase):
         as_ann = ["--user", "ann", "--password-file", self.folder / "hers"]
         self.assertIn("the bundle lacks", self.refusal("support-bundle -o -", login=as_ann))
         for line in "check", "log-level debug", "client list", "quota list":
-            self.assertIn("not allowed", self.refusal(line, login=as_ann))
+            self.assertRegex(self.refusal(line, login=as_ann), "not allowed.*\nIt needs the ACL '(describe|alter) cluster'")
+        self.assertIn("It needs the ACL 'create topic hers',", self.refusal("topic create hers", login=as_ann))
 
     def test_mistakes_are_named_in_the_words_that_were_typed(self):
         self.assertIn("not expected: a b c", self.refusal("topic ls a b c", 2))
         self.assertIn("did you mean walrus-cli topic describe?", self.refusal("topic descibe t", 2))
         self.assertEqual(self.say("help group reset"), self.say("group reset --help"))
         self.assertNotIn("[]", self.say("help group describe"))
+        self.assertIn("Kafka's clients cannot see this topic", self.change("topic create .."))
         self.one.port, client_port = self.one.kafka_port, self.one.port
         self.assertIn(f"--client-port, which is {client_port}", self.refusal("node list", 3))
         self.one.port = client_port
