@@ -118,13 +118,17 @@ Json restored_json(std::string_view reply) {
   const std::string_view words = protocol::take_until(reply, '\n');
   Json warnings = Json::array();
   while (!reply.empty()) warnings.push_back(protocol::take_until(reply, '\n'));
-  constexpr std::string_view kPrepended = " prepended=";
-  std::string_view count = words.contains(kPrepended) ? words.substr(words.find(kPrepended) + kPrepended.size()) : "";
-  const auto prepended = protocol::parse_number(protocol::take_word(count));
+  const auto number_after = [words](std::string_view key) {
+    std::string_view rest = words.contains(key) ? words.substr(words.find(key) + key.size()) : "";
+    const auto number = protocol::parse_number(protocol::take_word(rest));
+    return number ? Json(*number) : Json();
+  };
   return {{"checkpoint", words == "cancelled" ? Json() : Json(words.substr(0, words.find(' ')))},
           {"partial", words.contains(" partial")},
           {"beyond_retention", words.contains(" beyond-retention")},
-          {"prepended", prepended ? Json(*prepended) : Json()},
+          {"prepended", number_after(" prepended=")},
+          {"records", number_after(" records=")},
+          {"offsets", number_after(" offsets=")},
           {"warnings", std::move(warnings)}};
 }
 

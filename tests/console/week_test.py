@@ -137,6 +137,7 @@ class Week(ConsoleCase):
         page.fill(name="t")
         page.click("Restore")
         page.see("t is restored as of", "dialog")
+        page.see("It has 1 record.", "dialog")
         page.click("t")
         page.see_column("Records", "Value", ["kept"])
 

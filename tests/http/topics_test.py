@@ -87,7 +87,7 @@ class Topics(ApiCase):
         Client([api.node]).ask("CHECKPOINT")
         restored = api("POST /topics/t/restore")
         self.assertEqual((restored["partial"], restored["beyond_retention"]), (False, False))
-        self.assertEqual((restored["prepended"], restored["warnings"]), (None, []))
+        self.assertEqual([restored[name] for name in ("prepended", "records", "offsets", "warnings")], [None, 2, None, []])
         api("POST /topics/t/restore", {"at": restored["checkpoint"], "as": "copy", "configs": {"retention.ms": "86400000"}})
         self.assertEqual(api("GET /topics/copy")["options"]["retention_ms"], 86400000)
         self.refused(api.send("POST /topics/t/restore", {"at": "2099-01-01T00:00:00.000Z", "as": "x"}), 404, "no checkpoint is named")

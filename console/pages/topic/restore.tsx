@@ -3,16 +3,20 @@ import { api } from "../../api/client";
 import { useSession } from "../../api/session";
 import type { Restored } from "../../api/types";
 import { Action, Dialog, Field, useFields } from "../../ui/action";
+import { counted } from "../../ui/format";
 import { usePosition } from "../../ui/position";
 import { TopicLink } from "../shared";
 
-function Outcome({ topic, restored: { checkpoint, partial, prepended, warnings } }: { topic: string; restored: Restored }) {
+function Outcome({ topic, restored }: { topic: string; restored: Restored }) {
+  const { checkpoint, partial, prepended, records, offsets, warnings } = restored;
   const link = <TopicLink name={topic} />;
   return (
     <>
       {checkpoint === null && <p>The deletion of {link} had not finished, and is cancelled. No record was deleted.</p>}
       {prepended !== null && <p>{prepended} records are back at the start of {link}, which keeps all its later ones.</p>}
       {checkpoint !== null && prepended === null && <p>{link} is restored as of {checkpoint}.</p>}
+      {records !== null && <p>It has {counted(records, "record")}.</p>}
+      {offsets !== null && <p>It has what compaction has left of {counted(offsets, "record")}.</p>}
       {partial && <p className="warning">That checkpoint is partial, so records may be missing.</p>}
       {warnings.map((text) => <p key={text} className="warning">{text.charAt(0).toUpperCase() + text.slice(1)}</p>)}
     </>
