@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "metadata/state/backup/saved_deletions.h"
 #include "metadata/state/mirrors/mirrors.h"
 #include "metadata/state/partitions/compaction.h"
 
@@ -33,6 +34,7 @@ std::optional<DuePass> due_pass(const metadata::View& view, const metadata::Part
   const metadata::EffectiveConfigs& configs = partition.topic->effective;
   const Offset limit = metadata::cleanable_end(view, partition);
   const metadata::Version sealed_by = metadata::compaction_limit(view, partition);
+  const bool must_be_saved = metadata::retention_awaits_checkpoints(view, *partition.topic);
   DuePass due{.partition = &partition, .dirty_end = partition.segments.front().base};
   std::uint64_t bytes = 0;
   std::uint64_t dirty_bytes = 0;
@@ -45,6 +47,7 @@ std::optional<DuePass> due_pass(const metadata::View& view, const metadata::Part
       // Its records were written between the command that opened it and the one that opened the next.
       const metadata::Version sealed_at = partition.after(segment).opened().value();
       if (sealed_at > sealed_by || time.ms_since(sealed_at) < configs.min_compaction_lag_ms) break;
+      if (must_be_saved && metadata::is_newer_than_checkpoint(view, partition, segment)) break;
       const bool left_unfinished = segment.cleaned();
       overdue = overdue || left_unfinished || time.ms_since(segment.opened().value()) >= configs.max_compaction_lag_ms;
       dirty_bytes += size;

@@ -299,7 +299,7 @@ io::Flow<> Controller::retain(metadata::ViewPtr view) {
       propose(*std::move(deletion), metadata::deletion_text(partition.name));
     }
     needs_checkpoint = needs_checkpoint || needs_checkpoint_request(*view, partition, time_.passed());
-    if (!cleaning_paused_ && !cleaning_awaits_checkpoint(*view, *partition.topic)) cleaning.add(partition);
+    if (!cleaning_paused_) cleaning.add(partition);
     log_future_records(partition, now_ms);
   });
   for (metadata::Command& command : cleaning.take_commands()) propose(std::move(command));

@@ -101,15 +101,10 @@ std::string trim_text(const metadata::PartitionInfo& partition, const metadata::
                      trim.before() - 1);
 }
 
-bool cleaning_awaits_checkpoint(const metadata::View& view, const metadata::TopicInfo& topic) {
-  return topic.options.compacted && topic.options_version > view.backup().state.last_complete() &&
-         metadata::retention_awaits_checkpoints(view, topic);
-}
-
 bool needs_checkpoint_request(const metadata::View& view, const metadata::PartitionInfo& partition,
                               const PassedTime& time) {
   if (!metadata::retention_awaits_checkpoints(view, *partition.topic)) return false;
-  if (cleaning_awaits_checkpoint(view, *partition.topic)) {
+  if (partition.topic->options.compacted && partition.topic->options_version > view.backup().state.last_complete()) {
     return view.backup().state.last_requested() < partition.topic->options_version;
   }
   const metadata::SegmentInfo* const segment = find_due(view, partition, time).unsaved;

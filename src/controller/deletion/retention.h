@@ -26,8 +26,6 @@ std::optional<metadata::Command> plan_trim(const metadata::View& view, const met
 /// For the log: which offsets the trim deletes. Empty if it deletes no records.
 std::string trim_text(const metadata::PartitionInfo& partition, const metadata::TrimTopic& trim);
 
-/// After a change of its settings, a topic's compaction waits for one checkpoint.
-bool cleaning_awaits_checkpoint(const metadata::View& view, const metadata::TopicInfo& topic);
 /// Records from before a change of the settings wait for a checkpoint that nobody has requested. Later records wait for
 /// the regular checkpoints.
 bool needs_checkpoint_request(const metadata::View& view, const metadata::PartitionInfo& partition,

@@ -14,7 +14,7 @@ namespace walrus::metadata {
 std::string_view why_nothing_waits(const View& view);
 
 /// The topic's settings were changed so lately that a checkpoint from before the change may still be restored. Its
-/// retention then deletes only segments that a complete checkpoint has.
+/// retention and its compaction then change only segments that a complete checkpoint has.
 bool retention_awaits_checkpoints(const View& view, const TopicInfo& topic);
 /// No complete checkpoint has begun since this segment was sealed.
 bool is_newer_than_checkpoint(const View& view, const PartitionInfo& partition, const SegmentInfo& sealed);
