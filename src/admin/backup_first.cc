@@ -26,25 +26,6 @@ std::string why_checkpoint_is_late(const metadata::View& view, const metadata::T
   return error.empty() ? "the checkpoint is not complete yet" : error;
 }
 
-io::Flow<Status> back_up_before_trim(const Call& call, PartitionId id, io::Loop& loop) {
-  metadata::Command request;
-  request.mutable_change_backup()->set_request_checkpoint(true);
-  WALRUS_CO_TRY(co_await propose(call, fixed_plan(std::move(request))));
-  if (call.validate_only) co_return Status();
-  const metadata::Version requested = call.metadata.view()->backup().state.last_requested();
-  for (const io::TimePoint until = loop.now() + kCheckpointWait;; co_await io::delay(loop, kCheckpointPoll)) {
-    const metadata::ViewPtr view = call.metadata.view();
-    const metadata::PartitionPtr partition = view->find_partition(id);
-    if (!partition) co_return fail(ErrorCode::kTopicNotFound);
-    if (view->backup().state.last_complete() > requested) co_return Status();
-    if (loop.now() < until) continue;
-    co_return fail(ErrorCode::kUnavailable,
-                   fmt::format("{} was not trimmed, since the bucket lacks its records ({}). "
-                               "walrus-cli topic trim --no-backup does not wait for that",
-                               partition->name, why_checkpoint_is_late(*view, *partition->topic)));
-  }
-}
-
 }  // namespace
 
 io::Flow<Result<metadata::Command>> await_backup(const Call& call, PartitionId id, io::Loop& loop) {
@@ -65,14 +46,39 @@ io::Flow<Result<metadata::Command>> await_backup(const Call& call, PartitionId i
   }
 }
 
+bool trim_awaits_checkpoint(const metadata::View& view, const RecordDeletion& deletion) {
+  const metadata::PartitionPtr partition = view.find_partition(deletion.partition);
+  // delete_records() refuses to trim a topic that is only compacted, and past the end.
+  return partition && !partition->topic->effective.compact_only &&
+         deletion.before <= deletion.high_watermark.value_or(deletion.before) &&
+         metadata::why_nothing_waits(view).empty() &&
+         !metadata::checkpoint_has_records(view, *partition, deletion.before);
+}
+
+io::Flow<Status> back_up_before_trim(const Call& call, std::string partition_name, io::Loop& loop) {
+  metadata::Command request;
+  request.mutable_change_backup()->set_request_checkpoint(true);
+  WALRUS_CO_TRY(co_await propose(call, fixed_plan(std::move(request))));
+  if (call.validate_only) co_return Status();
+  const metadata::Version requested = call.metadata.view()->backup().state.last_requested();
+  for (const io::TimePoint until = loop.now() + kCheckpointWait;; co_await io::delay(loop, kCheckpointPoll)) {
+    const metadata::ViewPtr view = call.metadata.view();
+    if (view->backup().state.last_complete() > requested) co_return Status();
+    if (loop.now() < until) continue;
+    const metadata::PartitionPtr partition = view->find_partition(partition_name);
+    if (!partition) co_return fail(ErrorCode::kTopicNotFound);
+    co_return fail(ErrorCode::kUnavailable,
+                   fmt::format("{} was not trimmed, since the bucket lacks its records ({}). "
+                               "walrus-cli topic trim --no-backup does not wait for that",
+                               partition->name, why_checkpoint_is_late(*view, *partition->topic)));
+  }
+}
+
 io::Flow<Result<Offset>> delete_records_after_backup(Call call, RecordDeletion deletion, io::Loop& loop) {
   WALRUS_CO_ASSIGN(const metadata::ViewPtr view,
                    co_await current_view(call, access::Action::kDeleteRecords, deletion.partition));
-  const metadata::PartitionPtr partition = view->find_partition(deletion.partition);
-  // delete_records() refuses to trim a topic that is only compacted.
-  if (partition && !partition->topic->effective.compact_only && metadata::why_nothing_waits(*view).empty() &&
-      !metadata::checkpoint_has_records(*view, *partition, deletion.before)) {
-    const Status saved = co_await back_up_before_trim(call, partition->id, loop);
+  if (trim_awaits_checkpoint(*view, deletion)) {
+    const Status saved = co_await back_up_before_trim(call, deletion.partition, loop);
     if (!saved) co_return call.audited<Offset>(fail(saved.error()));
   }
   co_return co_await delete_records(std::move(call), std::move(deletion));

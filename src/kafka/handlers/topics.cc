@@ -10,9 +10,11 @@
 #include <utility>
 #include <vector>
 
+#include "admin/backup_first.h"
 #include "admin/topic_configs.h"
 #include "admin/topics.h"
 #include "base/limits.h"
+#include "base/log.h"
 #include "broker/partition_reader.h"
 #include "kafka/broker_configs.h"
 #include "kafka/handlers/admin_call.h"
@@ -216,11 +218,22 @@ io::Flow<> add_partitions(const Context& context, const Caller& caller,
   }
 }
 
-io::Flow<> delete_records(const Context& context, const Caller& caller, std::string_view topic,
-                          const DeleteRecordsRequest::Partition& partition_request,
-                          DeleteRecordsResponse::Partition& partition_response) {
-  const admin::Call call = admin_call(
-      context, caller, fmt::format("delete records of topic {} partition {}", topic, partition_request.index));
+/// One partition of a DeleteRecords request.
+struct RequestedTrim {
+  admin::Call call;
+  admin::RecordDeletion deletion;
+  bool awaits_checkpoint;
+  DeleteRecordsResponse::Partition* response;
+};
+
+/// Kafka Streams trims these topics twice a minute, and has no more use for the records.
+bool is_repartition_topic(std::string_view topic) { return topic.ends_with("-repartition"); }
+
+io::Flow<> find_trim(const Context& context, const Caller& caller, std::vector<RequestedTrim>& trims,
+                     std::string_view topic, const DeleteRecordsRequest::Partition& partition_request,
+                     DeleteRecordsResponse::Partition& partition_response) {
+  admin::Call call = admin_call(context, caller,
+                                fmt::format("delete records of topic {} partition {}", topic, partition_request.index));
   if (!authorize_first(call, Action::kDeleteRecords, topic, partition_response)) co_return;
   const metadata::PartitionPtr partition = find_partition(*context.metadata.view(), topic, partition_request.index);
   if (!partition) co_return refuse(partition_response, KafkaError::kUnknownTopicOrPartition, {});
@@ -234,9 +247,25 @@ io::Flow<> delete_records(const Context& context, const Caller& caller, std::str
       .before = all ? end->offset : Offset(static_cast<std::uint64_t>(partition_request.before)),
       .high_watermark = end->offset,
       .id = partition->id};
-  const Result<Offset> start = co_await admin::delete_records(call, deletion);
-  if (!start) co_return refuse_call(partition_response, start.error(), true);
-  partition_response.start_offset = static_cast<std::int64_t>(start->value());
+  const bool awaits = !is_repartition_topic(topic) && admin::trim_awaits_checkpoint(*context.metadata.view(), deletion);
+  trims.push_back(
+      {.call = std::move(call), .deletion = deletion, .awaits_checkpoint = awaits, .response = &partition_response});
+}
+
+/// One checkpoint serves all partitions of a request.
+io::Flow<> back_up_for(const Context& context, const RequestedTrim& first, Status& saved) {
+  saved = co_await admin::back_up_before_trim(first.call, first.deletion.partition, context.loop);
+  if (!saved) log::warn("DeleteRecords: {}", saved.error().message());  // the response has no message
+}
+
+/// `saved` is the outcome of the checkpoint, for a trim that awaits one.
+io::Flow<> apply_trim(const RequestedTrim& trim, const Status& saved) {
+  if (trim.awaits_checkpoint && !saved) {
+    co_return refuse_call(*trim.response, trim.call.audited(saved).error(), true);
+  }
+  const Result<Offset> start = co_await admin::delete_records(trim.call, trim.deletion);
+  if (!start) co_return refuse_call(*trim.response, start.error(), true);
+  trim.response->start_offset = static_cast<std::int64_t>(start->value());
 }
 
 }  // namespace
@@ -296,9 +325,19 @@ io::Flow<> handle_create_partitions(const Context& context, const Caller& caller
 io::Flow<> handle_delete_records(const Context& context, const Caller& caller, const DeleteRecordsRequest& request,
                                  Responder responder) {
   auto response = outline_response<DeleteRecordsResponse>(request);
-  const auto trim = std::bind_front(delete_records, std::cref(context), std::cref(caller));
-  if (co_await for_each_partition<OnDisconnect::kFinish>(context, caller, request, response, Concurrency::kChanges,
-                                                         trim)) {
+  std::vector<RequestedTrim> trims;
+  const auto find = std::bind_front(find_trim, std::cref(context), std::cref(caller), std::ref(trims));
+  if (!co_await for_each_partition<OnDisconnect::kFinish>(context, caller, request, response, Concurrency::kChanges,
+                                                          find)) {
+    co_return;
+  }
+  Status saved;
+  if (const auto first = std::ranges::find_if(trims, &RequestedTrim::awaits_checkpoint); first != trims.end()) {
+    const auto back_up = [&](std::size_t) { return back_up_for(context, *first, saved); };
+    if (!co_await for_each_change(context, caller, 1, Concurrency::kChanges, back_up)) co_return;
+  }
+  const auto apply = [&](std::size_t i) { return apply_trim(trims[i], saved); };
+  if (co_await for_each_change(context, caller, trims.size(), Concurrency::kChanges, apply)) {
     responder.send(response);
   }
 }
