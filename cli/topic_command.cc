@@ -129,15 +129,18 @@ ExitStatus print_restored(std::string_view reply, const TopicCommandOptions& opt
   std::string prepended;
   std::string records;
   std::string offsets;
+  std::string until;
   for (auto word = protocol::take_word(words); !word.empty(); word = protocol::take_word(words)) {
     if (word == "partial") checkpoint += " partial";
     if (word.starts_with("prepended=")) prepended = word.substr(word.find('=') + 1);
+    if (word.starts_with("until=")) until = word.substr(word.find('=') + 1);
     if (word.starts_with("records=")) records = word.substr(word.find('=') + 1);
     if (word.starts_with("offsets=")) offsets = word.substr(word.find('=') + 1);
   }
   const std::string& name = options.new_name.empty() ? options.topic : options.new_name;
   Change change{.subject = "topic " + name, .values = {{"restored", "", checkpoint}}};
   if (!prepended.empty()) change.values.push_back({"prepended", "", prepended});
+  if (!until.empty()) change.values.push_back({"until", "", until});
   if (!records.empty()) change.values.push_back({"records", "", records});
   if (!offsets.empty()) change.values.push_back({"offsets", "", offsets});
   if (options.json) return print_change(change, true);
@@ -147,6 +150,7 @@ ExitStatus print_restored(std::string_view reply, const TopicCommandOptions& opt
   std::string size;
   if (!records.empty()) size = fmt::format("\n{} has {} records", name, records);
   if (!offsets.empty()) size = fmt::format("\n{} has what compaction has left of {} records", name, offsets);
+  if (!until.empty()) checkpoint += ", with the later records up to " + until;
   if (prepended.empty()) return print_reply("restored as of " + checkpoint + size);
   return print_reply(
       fmt::format("restored {} records at the start of {}, which keeps all its later ones", prepended, name));
@@ -162,7 +166,8 @@ ExitStatus restore(client::Connection& connection, const TopicCommandOptions& op
   const auto ask_with = [&](std::string_view time_word) {
     const std::string at = options.at.empty() ? "" : fmt::format(" {}={}", time_word, *at_ms);
     const std::string as = options.new_name.empty() ? "" : " as=" + options.new_name;
-    return ask(connection, "RESTORE " + options.topic + at + as + *settings, kBucketTime);
+    const std::string later = options.with_later_records ? " with_later_records=1" : "";
+    return ask(connection, "RESTORE " + options.topic + at + as + later + *settings, kBucketTime);
   };
   auto reply = ask_with(protocol::is_checkpoint_name(options.at) ? "checkpoint" : "at");
   const bool is_old_server = !reply && reply.error().text.contains("'checkpoint' is not known");

@@ -20,6 +20,7 @@ struct TopicCommandOptions {
   std::string before{};                ///< trim: the position of the first record to keep
   std::string at{};                    ///< restore: the time, as typed
   std::string new_name{};              ///< restore
+  bool with_later_records = false;     ///< restore
   PreviewOptions preview{};
   bool skips_backup = false;                 ///< delete
   std::optional<std::uint32_t> partition{};  ///< trim

@@ -156,6 +156,11 @@ void add_topic_commands(CLI::App& app, CommandLine& line) {
                    "list names it. Not needed for a deleted topic")
       ->check(reject_empty);
   restore->add_option("--as", options.new_name, "create a copy with this name")->check(reject_empty);
+  restore
+      ->add_flag(
+          "--with-later-records", options.with_later_records,
+          "also the records that were written after --at, even if retention or compaction has deleted them since")
+      ->needs("--at");
   restore->add_option("settings", options.options,
                       "NAME=VALUE for a topic that is created, such as retention.ms=-1 or cleanup.policy=delete");
   add(TopicAction::kRecover, "recover",

@@ -118,12 +118,16 @@ Json restored_json(std::string_view reply) {
   const std::string_view words = protocol::take_until(reply, '\n');
   Json warnings = Json::array();
   while (!reply.empty()) warnings.push_back(protocol::take_until(reply, '\n'));
-  const auto number_after = [words](std::string_view key) {
+  const auto word_after = [words](std::string_view key) {
     std::string_view rest = words.contains(key) ? words.substr(words.find(key) + key.size()) : "";
-    const auto number = protocol::parse_number(protocol::take_word(rest));
+    return protocol::take_word(rest);
+  };
+  const auto number_after = [&](std::string_view key) {
+    const auto number = protocol::parse_number(word_after(key));
     return number ? Json(*number) : Json();
   };
   return {{"checkpoint", words == "cancelled" ? Json() : Json(words.substr(0, words.find(' ')))},
+          {"until", words.contains(" until=") ? Json(word_after(" until=")) : Json()},
           {"partial", words.contains(" partial")},
           {"beyond_retention", words.contains(" beyond-retention")},
           {"prepended", number_after(" prepended=")},

@@ -46,7 +46,7 @@ constexpr Route kRoutes[] = {
     {"PUT", "/v1/topics/{topic}", create_topic, kFull, Action::kEnsureTopic, kTopicParameters},
     {"PATCH", "/v1/topics/{topic}", alter_topic, kFull, kLoginOnly, kTopicChangeParameters},
     {"DELETE", "/v1/topics/{topic}", delete_topic, kFull, Action::kDeleteTopic, "no_backup dry_run"},
-    {"POST", "/v1/topics/{topic}/restore", restore_topic, kFull, Action::kAlterCluster, "at as configs"},
+    {"POST", "/v1/topics/{topic}/restore", restore_topic, kFull, Action::kAlterCluster, "at as with_later_records configs"},
     {"GET", "/v1/topics/{topic}/partitions", list_partitions, kStatus, Action::kDescribeTopic, "skip max"},
     {"GET", "/v1/topics/{topic}/segments", list_segments, kStatus, Action::kDescribeTopic, "partition before max"},
     {"GET", "/v1/topics/{topic}/timeline", get_timeline, kStatus, Action::kDescribeTopic, "partition"},

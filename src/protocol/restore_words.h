@@ -1,4 +1,4 @@
-// Tells the name of a checkpoint from a mere time, in what people type and in RESTORE. Pure; any thread.
+// Tells the name of a checkpoint from a mere time, and finds the options of RESTORE. Pure; any thread.
 #pragma once
 
 #include <algorithm>
@@ -15,10 +15,10 @@ inline bool is_checkpoint_name(std::string_view typed) {
                             [](char c, char form) { return form == '0' ? c >= '0' && c <= '9' : c == form; });
 }
 
-/// `options` is the payload of a RESTORE: its options, if `checkpoint=` or a setting is among them.
-inline bool names_checkpoint(std::string_view options) {
+/// `options` is the payload of a RESTORE: its options, unless all of them are `at=` and `as=`.
+inline bool has_restore_option(std::string_view options, std::string_view name) {
   for (auto word = take_word(options); !word.empty(); word = take_word(options)) {
-    if (word.starts_with("checkpoint=")) return true;
+    if (word.substr(0, word.find('=')) == name) return true;
   }
   return false;
 }

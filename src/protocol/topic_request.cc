@@ -57,13 +57,15 @@ Result<Request> parse_restore(Verb verb, std::string_view rest) {
   while (true) {
     WALRUS_ASSIGN(const auto option, take_option(rest));
     if (!option) break;
-    if (option->name == "checkpoint" || option->name.contains('.')) request.payload = options;
+    if (option->name != "at" && option->name != "as") request.payload = options;
     if (option->name == "as") {
       if (!valid_topic_name(option->value) || option->value.contains('#')) return fail(ErrorCode::kInvalidTopicName);
       request.name = option->value;
     } else if (option->name == "at" || option->name == "checkpoint") {
       WALRUS_ASSIGN(const std::uint64_t ms, number_of(*option, 1, INT64_MAX));
       request.arguments = RestoreTime{static_cast<std::int64_t>(ms)};
+    } else if (option->name == "with_later_records") {
+      WALRUS_TRY(number_of(*option, 1, 1));
     } else if (!option->name.contains('.')) {
       return unknown_word(option->name);
     }

@@ -125,7 +125,8 @@ TextFlow call_bucket(const TopicRestorer& restorer, const Checkpointer& checkpoi
     restorer({.topic = std::string(request.topic),
               .new_name = std::string(request.name),
               .at_ms = request.get<protocol::RestoreTime>().ms,
-              .names_checkpoint = protocol::names_checkpoint(request.payload),
+              .names_checkpoint = protocol::has_restore_option(request.payload, "checkpoint"),
+              .with_later_records = protocol::has_restore_option(request.payload, "with_later_records"),
               .settings = change.configs.value_or(admin::ConfigChange()),
               .defaults = defaults},
              std::move(done));

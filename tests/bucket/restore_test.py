@@ -8,6 +8,7 @@ import time
 
 import confluent_kafka
 from bucket_case import DirectoryCase, kcat, put, slowly
+from kafka_port import DeleteRecords, KafkaPort
 from nodes import Client
 
 
@@ -15,6 +16,7 @@ class Restores(DirectoryCase):
     def setUp(self):
         super().setUp()
         self.server = self.start("--bucket", self.bucket, "--monitor-check-ms", "100")
+        self.checkpoint()  # nothing waits for a backup that has not begun
         self.do("topic", "create", "t", "-p", "1", "segment_entries=5")
 
     def do(self, *words):
@@ -51,15 +53,27 @@ class Restores(DirectoryCase):
         before = str(int(time.time() * 1000))
         self.do("topic", "alter", "t", "cleanup.policy=compact")
         slowly(lambda: len(kcat(self.server, "t")) < 20, "the compaction")
+        self.do("topic", "alter", "t", "min.cleanable.dirty.ratio=0.01")
+        for start in (20, 40):
+            self.checkpoint()
+            self.put_keyed(range(start, start + 20))
+            time.sleep(1.2)  # the controller looks each second for partitions to clean
+            self.assertGreaterEqual(len(kcat(self.server, "t")), 20)
+            self.checkpoint()
+            slowly(lambda: len(kcat(self.server, "t")) < 15, "the compaction of later records")
         self.checkpoint()
         advice = self.restore("t", "--at", before, "--as", "x").stderr
-        self.assertIn("10 records were written after that checkpoint", advice)
+        self.assertIn("50 records were written after that checkpoint", advice)
         copy = self.follow(advice)
         self.assertEqual(self.settings(copy)["cleanup.policy"], "delete")
-        self.assertEqual(kcat(self.server, copy), [str(number) for number in range(20)])
+        self.assertEqual(kcat(self.server, copy), [str(number) for number in range(60)])
 
-        forced = advice.split("--at ")[1].split()[0]
-        advice = self.restore("t", "--at", forced, "--as", "y").stderr
+        forced = re.search(r"the one of (\S+Z)", advice)[1]
+        self.assertIn("had been compacted", self.restore("t", "--at", forced, "--as", "z").stderr)
+        self.do("topic", "create", "u", "segment_entries=5")
+        put(self.server, "u", range(3))
+        self.do("topic", "alter", "u", "cleanup.policy=compact")
+        advice = self.restore("u", "--at", self.checkpoint(), "--as", "y").stderr
         self.assertIn("y is compacted", advice)
         self.assertEqual(self.settings(self.follow(advice))["cleanup.policy"], "delete")
 
@@ -67,14 +81,15 @@ class Restores(DirectoryCase):
         put(self.server, "t", range(20))
         self.do("topic", "alter", "t", "retention.ms=1")
         slowly(lambda: self.state()["start_offset"] == 20, "the retention")
+        forced = max(re.findall(r"\S+\.\d{3}Z", self.do("bucket", "list", self.bucket)))
         self.do("topic", "delete", "t", "--yes")
         advice = self.restore("t").stderr
-        self.assertIn("had 0 records when it was deleted, but 20", advice)
+        self.assertIn("earlier checkpoints have more records", advice)
         copy = self.follow(advice)
         self.assertEqual(self.settings(copy)["retention.ms"], "-1")
         self.assertEqual(Client([self.server]).values(copy), list(range(20)))
 
-        advice = self.restore("t", "--at", advice.split("--at ")[1].split()[0], "--as", "x").stderr
+        advice = self.restore("t", "--at", forced, "--as", "x").stderr
         self.assertIn("delete the oldest restored records again", advice)
         self.assertEqual(Client([self.server]).values(self.follow(advice)), list(range(20)))
 
@@ -163,24 +178,57 @@ class Restores(DirectoryCase):
         done = self.restore("t")
         self.assertIn("\nt has 3 records\n", done.stdout)
         self.assertRegex(done.stderr, "lost its first 17 offsets .* An earlier --at, with --as")
+        self.assertEqual(Client([self.server]).values(self.follow(done.stderr)), list(range(20)))
         self.assertIn("with --as", self.restore("t", "--at", self.checkpoint(), code=1).stderr)
 
-    def test_two_copies_have_two_names_and_the_gap_between_them_is_named(self):
+    def test_records_that_are_spread_over_checkpoints_come_back_in_one_copy(self):
         put(self.server, "t", range(20))
         self.do("topic", "alter", "t", "retention.ms=1")
         slowly(lambda: self.state()["start_offset"] == 20, "the retention")
+        self.do("topic", "alter", "t", "-p", "2")
+        put(self.server, "t#1", range(5))
         put(self.server, "t", range(20, 30))
         self.checkpoint()
         slowly(lambda: self.state()["start_offset"] == 30, "the retention")
+        for _ in range(5):
+            self.checkpoint()
         put(self.server, "t", range(30, 33))
         self.do("topic", "delete", "t", "--yes")
-        advice = self.restore("t").stderr
-        self.assertIn("Neither has the offsets 20 to 29 of partition 0", advice)
-        copies = [shlex.split(command) for command in re.findall("walrus-cli topic restore (.*)", advice)]
-        for words in copies:
-            self.restore(*words)
-        self.assertEqual([list(map(int, kcat(self.server, words[words.index("--as") + 1]))) for words in copies],
-                         [[30, 31, 32], list(range(20))])
+        self.checkpoint()
+        copies = [shlex.split(command) for command in re.findall("walrus-cli topic restore (.*)", self.restore("t").stderr)]
+        self.assertIn("with the later records up to", [self.restore(*words) for words in copies][1].stdout)
+        self.assertEqual([list(map(int, kcat(self.server, words[words.index("--as") + 1], "-p", "0"))) for words in copies],
+                         [[30, 31, 32], list(range(33))])
+        self.assertEqual(Client([self.server]).values("t-2#1"), list(range(5)))
+
+    def test_records_that_no_checkpoint_has_end_a_copy_and_are_named(self):
+        put(self.server, "t", range(10))
+        before = self.checkpoint()
+        put(self.server, "t", range(10, 23))
+        self.do("topic", "trim", "t", "--before", "20", "--no-backup", "--yes")
+        self.checkpoint()
+        done = self.restore("t", "--at", before, "--with-later-records", "--as", "x")
+        self.assertIn("x has 10 records", done.stdout)
+        self.assertIn("among the offsets 10 to 19 of partition 0", done.stderr)
+        self.assertEqual(kcat(self.server, self.follow(done.stderr)), ["20", "21", "22"])
+
+    def test_records_that_kafkas_tools_have_deleted_come_back(self):
+        self.do("topic", "create", "wide", "-p", "70")
+        self.do("topic", "create", "app-x-repartition")
+        before, port = self.checkpoint(), KafkaPort(self.server)
+        self.addCleanup(port.close)
+
+        def delete_records(topic, partitions):
+            count = len(list(self.bucket.glob("*/checkpoints/*")))
+            (_, answers), = port.call(DeleteRecords([(topic, [(index, -1) for index in range(partitions)])], 30000)).topics
+            self.assertEqual(([error for _, _, error in answers], answers[-1][1]), ([0] * partitions, 3))
+            return len(list(self.bucket.glob("*/checkpoints/*"))) - count
+
+        for name in ("wide", "wide#69", "app-x-repartition"):
+            put(self.server, name, range(3))
+        self.assertEqual((delete_records("app-x-repartition", 1), delete_records("wide", 70)), (0, 1))
+        self.assertIn("restored 6 records", self.restore("wide", "--at", before).stdout)
+        self.assertEqual(Client([self.server]).values("wide#69"), [0, 1, 2])
 
 
 class PartialRestores(DirectoryCase):

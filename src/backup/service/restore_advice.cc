@@ -11,6 +11,7 @@
 #include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/cursors/cursors.h"
 #include "metadata/state/partitions/cluster_defaults.h"
+#include "metadata/state/partitions/resolved_settings.h"
 #include "metadata/state/partitions/topic_settings.h"
 #include "metadata/state/partitions/topic_table.h"
 
@@ -61,6 +62,20 @@ std::string free_name(const metadata::View& view, const admin::TopicRestore& req
     std::string name = fmt::format("{}-{}", taken, number);
     if (!view.find_partition(name) && !std::exchange(skips_one, false)) return name;
   }
+}
+
+/// Gives the topic the settings of the request, and returns them for a command. None if they are refused.
+TopicConfigs requested_settings(const RestoreAdvice& advice, Snapshot& content) {
+  if (!change_settings(content, advice.view, advice.request)) return {};
+  TopicConfigs settings = advice.request.settings.set;
+  for (const std::string& name : advice.request.settings.unset) settings[name] = "";
+  return settings;
+}
+
+std::string restore_command(const admin::TopicRestore& request, std::string_view checkpoint, bool with_later_records,
+                            std::string_view name, const TopicConfigs& settings) {
+  return fmt::format("{} --at {}{} --as {}{}", topic_command("restore", request.topic), checkpoint,
+                     with_later_records ? " --with-later-records" : "", shell_word(name), setting_words(settings));
 }
 
 /// The groups of one partition that was restored in place.
@@ -136,14 +151,20 @@ Status change_settings(Snapshot& content, const metadata::View& view, const admi
 }
 
 std::string RestoreAdvice::copy_command(Snapshot content, std::string_view checkpoint, bool is_second) const {
-  TopicConfigs settings;
-  if (change_settings(content, view, request)) {
-    settings = request.settings.set;
-    for (const std::string& name : request.settings.unset) settings[name] = "";
-  }
+  TopicConfigs settings = requested_settings(*this, content);
   for (const auto& [name, value] : keeping_settings(*this, content, false)) settings[name] = value;
-  return fmt::format("{} --at {} --as {}{}", topic_command("restore", request.topic), checkpoint,
-                     shell_word(free_name(view, request, is_second)), setting_words(settings));
+  return restore_command(request, checkpoint, request.with_later_records, free_name(view, request, is_second),
+                         settings);
+}
+
+std::string RestoreAdvice::joining_command(Snapshot content, std::string_view checkpoint) const {
+  TopicConfigs settings = requested_settings(*this, content);
+  const metadata::TopicSettings& own = content.topics(0).settings();
+  if (own.retention_ms() != 0 || own.compacted()) settings["retention.ms"] = "-1";
+  if (own.retention_bytes() != 0 || own.compacted()) settings["retention.bytes"] = "-1";
+  if (own.retention_records() != 0) settings[std::string(metadata::kRetentionRecordsConfig)] = "-1";
+  if (own.compacted()) settings.try_emplace("cleanup.policy", "delete");
+  return restore_command(request, checkpoint, true, free_name(view, request, false), settings);
 }
 
 std::string RestoreAdvice::loss_warning(const Snapshot& content, std::string_view checkpoint, bool in_place,
@@ -166,9 +187,11 @@ std::string RestoreAdvice::earlier_loss(const Snapshot& content) const {
   std::uint64_t trimmed = 0;
   for (const Snapshot::Topic& partition : content.topics()) trimmed += partition.first_kept();
   if (trimmed == 0 && !was_compacted(content)) return {};
-  return fmt::format("\nby that checkpoint, {} {}. An earlier --at, with --as, may have the records", request.topic,
-                     trimmed > 0 ? fmt::format("had lost its first {} offsets to retention or a trim", trimmed)
-                                 : "had been compacted");
+  return fmt::format(
+      "\nby that checkpoint, {} {}. An earlier --at, with --as and --with-later-records, may have the records",
+      request.topic,
+      trimmed > 0 ? fmt::format("had lost its first {} offsets to retention or a trim", trimmed)
+                  : "had been compacted");
 }
 
 std::string RestoreAdvice::group_warnings(const Snapshot& content, const metadata::View& after) const {
@@ -194,12 +217,11 @@ std::string gap_between(const Snapshot& earlier, const Snapshot& later) {
   std::vector<std::string> ranges;
   for (int i = 0; i < later.topics_size(); ++i) {
     const std::uint64_t from = i < earlier.topics_size() ? earlier.topics(i).restored_end() : 0;
-    const std::uint64_t end = later.topics(i).first_kept();
+    const std::uint64_t end = first_intact_offset(later.topics(i));
     if (from < end) ranges.push_back(fmt::format("{} to {} of partition {}", from, end - 1, i));
   }
-  if (ranges.empty()) return {};
-  return fmt::format("Neither has the offsets {}: look for them in the checkpoints between the two. ",
-                     short_list(ranges));
+  if (ranges.empty()) return "that one does not continue it";
+  return fmt::format("records were deleted before a checkpoint had them, among the offsets {}", short_list(ranges));
 }
 
 std::string short_list(const std::vector<std::string>& items) {

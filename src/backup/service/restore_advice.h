@@ -24,6 +24,8 @@ struct RestoreAdvice {
   /// The command that makes a copy with all records of `content`, which is of the `checkpoint`, and keeps them.
   /// The second command of one reply gives its copy another name, so that both can be run.
   std::string copy_command(metadata::Snapshot content, std::string_view checkpoint, bool is_second = false) const;
+  /// As copy_command(), for a copy that also has the records of all later checkpoints.
+  std::string joining_command(metadata::Snapshot content, std::string_view checkpoint) const;
   /// A line, after a line break, if the topic's own settings will delete restored records.
   std::string loss_warning(const metadata::Snapshot& content, std::string_view checkpoint, bool in_place,
                            bool is_second) const;
@@ -33,7 +35,7 @@ struct RestoreAdvice {
   std::string group_warnings(const metadata::Snapshot& content, const metadata::View& after) const;
 };
 
-/// A sentence about the offsets after the end of `earlier` and before the start of `later`; empty if there are none.
+/// Why `later` does not continue `earlier`, for people.
 std::string gap_between(const metadata::Snapshot& earlier, const metadata::Snapshot& later);
 /// The first few items, with commas, and the number of the others.
 std::string short_list(const std::vector<std::string>& items);

@@ -45,14 +45,26 @@ bool has_unfinished_before(const Snapshot& content, std::uint64_t partition, Seg
   return false;
 }
 
+bool is_cleaned(const Snapshot::Segment& segment) { return SegmentId(segment.id()) >= metadata::kFirstCleanedId; }
+
+/// As SegmentInfo::number().
+std::uint64_t number_of(const Snapshot::Segment& segment) {
+  return is_cleaned(segment) ? segment.last_input() : segment.id();
+}
+
+/// There is one, since the last segment is open.
+auto first_uncleaned(const Snapshot::Topic& partition) {
+  return std::ranges::find_if_not(partition.segments(), is_cleaned);
+}
+
 /// Leaves the sealed segments before `id`. A checkpoint lacks the empty ones at its ends, so they are made anew.
 void end_before(Snapshot::Topic& partition, std::uint64_t id) {
   partition.mutable_segments()->RemoveLast();
-  keep_if(*partition.mutable_segments(), [&](const auto& segment) { return segment.id() < id; });
-  while (!partition.segments().empty() && partition.segments().rbegin()->id() + 1 < id) {
+  keep_if(*partition.mutable_segments(), [&](const auto& segment) { return number_of(segment) < id; });
+  while (!partition.segments().empty() && number_of(*partition.segments().rbegin()) + 1 < id) {
     const Snapshot::Segment last = *partition.segments().rbegin();
     Snapshot::Segment& empty = *partition.add_segments();
-    empty.set_id(last.id() + 1);
+    empty.set_id(number_of(last) + 1);
     empty.set_base(last.end());
     empty.set_end(last.end());
     empty.set_epoch(last.epoch() + 1);  // each seal had an index of its own
@@ -147,17 +159,32 @@ bool has_unfinished_abort(const Snapshot& state, const Snapshot& content) {
   return false;
 }
 
+bool continues(const Snapshot& content, const Snapshot& later, bool has_unfinished_abort) {
+  for (int i = 0; i < later.topics_size(); ++i) {
+    const Snapshot::Topic& next = later.topics(i);
+    const Snapshot::Segment& from = *first_uncleaned(next);
+    const std::uint64_t end = i < content.topics_size() ? content.topics(i).restored_end() : 0;
+    if (from.base() > end || next.restored_end() < end) return false;
+    if (has_unfinished_abort && has_unfinished_before(content, next.id(), SegmentId(from.id()))) return false;
+  }
+  return true;
+}
+
 void continue_with(Snapshot& content, const Snapshot& later) {
   for (const Snapshot::Topic& next : later.topics()) {
     Snapshot::Topic* const then = find_partition(content, next.id());
     if (then == nullptr) {
-      *content.add_topics() = next;
-    } else if (next.segments(0).base() <= then->restored_end() && next.restored_end() >= then->restored_end()) {
-      end_before(*then, next.segments(0).id());
-      then->mutable_segments()->MergeFrom(next.segments());
-      then->set_restored_end(next.restored_end());
-      add_later_cursors(*then, next);
+      Snapshot::Topic& added = *content.add_topics() = next;
+      *added.mutable_settings() = content.topics(0).settings();
+      content.mutable_topics(0)->set_partitions(static_cast<std::uint32_t>(content.topics_size()));
+      continue;
     }
+    const auto from = first_uncleaned(next);
+    end_before(*then, from->id());
+    then->mutable_segments()->Add(from, next.segments().end());
+    then->set_restored_end(next.restored_end());
+    then->set_epoch_shift(std::max(then->epoch_shift(), next.epoch_shift()));
+    add_later_cursors(*then, next);
   }
   for (const Snapshot::PartitionAborts& aborts : later.aborts()) add_later_aborts(content, aborts);
   *content.mutable_transactional_ids() = later.transactional_ids();
@@ -215,25 +242,31 @@ std::set<std::string> exceeded_limits(const Snapshot& content, const metadata::V
   return names;
 }
 
-std::uint64_t count_offsets(const Snapshot& content, const Snapshot& after) {
+std::uint64_t count_offsets(const Snapshot& content) {
   std::uint64_t count = 0;
-  for (int i = 0; i < content.topics_size(); ++i) {
-    const Snapshot::Topic& partition = content.topics(i);
-    const std::uint64_t from =
-        std::max(partition.first_kept(), i < after.topics_size() ? after.topics(i).restored_end() : 0);
-    count += std::max(partition.restored_end(), from) - from;
+  for (const Snapshot::Topic& partition : content.topics()) {
+    count += partition.restored_end() - std::min(partition.first_kept(), partition.restored_end());
   }
   return count;
 }
+
+std::uint64_t count_written(const Snapshot& content) {
+  std::uint64_t count = 0;
+  for (const Snapshot::Topic& partition : content.topics()) count += partition.restored_end();
+  return count;
+}
+
+std::uint64_t first_intact_offset(const Snapshot::Topic& partition) { return first_uncleaned(partition)->base(); }
 
 bool was_compacted(const Snapshot& content) {
   return std::ranges::any_of(content.topics(), [](const auto& one) { return one.cleaning().clean_end() > 0; });
 }
 
 bool keeps_records_of(const Snapshot& later, const Snapshot& earlier) {
-  for (int i = 0; i < std::min(earlier.topics_size(), later.topics_size()); ++i) {
-    if (later.topics(i).first_kept() > earlier.topics(i).first_kept()) return false;
-    if (later.topics(i).cleaning().clean_end() > earlier.topics(i).cleaning().clean_end()) return false;
+  for (int i = 0; i < later.topics_size(); ++i) {
+    const Snapshot::Topic& then = i < earlier.topics_size() ? earlier.topics(i) : Snapshot::Topic::default_instance();
+    if (later.topics(i).first_kept() > then.first_kept()) return false;
+    if (later.topics(i).cleaning().clean_end() > then.cleaning().clean_end()) return false;
   }
   return true;
 }

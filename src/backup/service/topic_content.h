@@ -20,7 +20,9 @@ bool needs_later_checkpoint(const metadata::Snapshot& content, const metadata::V
 /// A transaction in the topic was being aborted in a checkpoint's `state`. Its marker may be trimmed before the next
 /// one.
 bool has_unfinished_abort(const metadata::Snapshot& state, const metadata::Snapshot& content);
-/// Continues each partition of `content` with the segments of a later checkpoint, unless there is a gap between them.
+/// A later checkpoint has every record that was written after those of `content`.
+bool continues(const metadata::Snapshot& content, const metadata::Snapshot& later, bool has_unfinished_abort);
+/// Adds the segments of a later checkpoint that compaction has not changed. REQUIRES: continues().
 void continue_with(metadata::Snapshot& content, const metadata::Snapshot& later);
 
 /// Keeps only the segments that come before those of the view. kRefused if they cannot be put there.
@@ -31,8 +33,11 @@ Status keep_trimmed(metadata::Snapshot& content, const metadata::View& view);
 std::set<std::string> exceeded_limits(const metadata::Snapshot& content, const metadata::View& view, bool in_place,
                                       std::int64_t now_ms);
 
-/// How many offsets `content` has, without those before the end of `after`.
-std::uint64_t count_offsets(const metadata::Snapshot& content, const metadata::Snapshot& after = {});
+std::uint64_t count_offsets(const metadata::Snapshot& content);
+/// As count_offsets(), with those that have been trimmed.
+std::uint64_t count_written(const metadata::Snapshot& content);
+/// From here on, the partition's segments are as they were written.
+std::uint64_t first_intact_offset(const metadata::Snapshot::Topic& partition);
 /// Compaction may have removed records, so there may be fewer than offsets.
 bool was_compacted(const metadata::Snapshot& content);
 /// Neither a trim nor compaction has removed records between the two.

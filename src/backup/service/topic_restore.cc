@@ -4,8 +4,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <ranges>
-#include <set>
 #include <span>
 #include <utility>
 #include <vector>
@@ -13,9 +13,9 @@
 #include "backup/format/catalog.h"
 #include "backup/format/choice.h"
 #include "backup/format/recovery_point.h"
-#include "backup/format/restored_state.h"
 #include "backup/format/upload_index.h"
 #include "backup/service/restore_advice.h"
+#include "backup/service/topic_checkpoints.h"
 #include "backup/service/topic_content.h"
 #include "base/limits.h"
 #include "metadata/state/mirrors/mirrors.h"
@@ -25,8 +25,8 @@ namespace {
 
 using metadata::Snapshot;
 
-/// How many checkpoints beside the chosen one are downloaded, to tell of records that it lacks.
-constexpr std::size_t kMaxNeighbours = 4;
+/// How many checkpoints are searched for a topic that was created after the chosen one.
+constexpr std::size_t kMaxSearchedForNewTopic = 4;
 
 io::Flow<Status> propose_in_pieces(const Context& context, std::string bytes) {
   constexpr std::size_t kPieceBytes = limits::kMaxCommandBytes / 2;
@@ -42,53 +42,19 @@ io::Flow<Status> propose_in_pieces(const Context& context, std::string bytes) {
   co_return Status();
 }
 
-struct Found {
-  Snapshot content;
-  metadata::Version checkpoint = 0;
-  bool has_unfinished_abort = false;
-  std::vector<std::string> short_partitions = {};  ///< the numbers of those whose newest records the checkpoint lacks
-};
-
-std::vector<std::string> partitions_behind(const metadata::StoredCheckpoint& checkpoint, const Snapshot& content) {
-  std::set<std::uint64_t> behind;
-  // A checkpoint's ranges are in the order of its partitions.
-  for (int i = 0; i < std::min(checkpoint.ranges_size(), checkpoint.state().topics_size()); ++i) {
-    if (checkpoint.ranges(i).behind()) behind.insert(checkpoint.state().topics(i).id());
-  }
-  std::vector<std::string> numbers;
-  for (int i = 0; i < content.topics_size(); ++i) {
-    if (behind.contains(content.topics(i).id())) numbers.push_back(std::to_string(i));
-  }
-  return numbers;
-}
-
-Result<Found> topic_in(const Context& context, const metadata::StoredCheckpoint& checkpoint, metadata::Version version,
-                       const std::string& topic) {
-  WALRUS_ASSIGN(Snapshot all, restored_state(checkpoint, context.loop.wall_ms()));
-  Found found{.content = only_topic(std::move(all), topic), .checkpoint = version};
-  found.has_unfinished_abort = has_unfinished_abort(checkpoint.state(), found.content);
-  found.short_partitions = partitions_behind(checkpoint, found.content);
-  return found;
-}
-
-io::Flow<Result<Found>> read_topic(const Context& context, CheckpointName name, std::string topic) {
-  WALRUS_CO_ASSIGN(const auto checkpoint, co_await read_checkpoint(context.bucket, name));
-  co_return topic_in(context, checkpoint, name.version, topic);
-}
-
-io::Flow<Result<Found>> find_at(const Context& context, const Catalog& catalog, const TopicRestore& request) {
+io::Flow<Result<SavedTopic>> find_at(const Context& context, const Catalog& catalog, const TopicRestore& request) {
   WALRUS_CO_ASSIGN(const ChosenCheckpoint chosen,
                    co_await read_chosen_checkpoint(context.bucket, catalog,
                                                    {.at_ms = request.at_ms, .is_name = request.names_checkpoint}));
-  co_return topic_in(context, chosen.content, chosen.name.version, request.topic);
+  co_return topic_in(context, chosen.content, chosen.name, request.topic);
 }
 
 /// `existing` is the topic that has the name now, or null.
-io::Flow<Result<Found>> find_deleted(const Context& context, std::span<const CheckpointName> names, std::string topic,
-                                     metadata::TopicPtr existing) {
+io::Flow<Result<SavedTopic>> find_deleted(const Context& context, std::span<const CheckpointName> names,
+                                          std::string topic, metadata::TopicPtr existing) {
   for (const CheckpointName& name : std::views::reverse(names)) {
     if (existing && name.version > existing->id.value()) continue;
-    WALRUS_CO_ASSIGN(Found found, co_await read_topic(context, name, topic));
+    WALRUS_CO_ASSIGN(SavedTopic found, co_await read_topic(context, name, topic));
     if (!found.content.topics().empty()) co_return found;
   }
   co_return fail(
@@ -97,68 +63,106 @@ io::Flow<Result<Found>> find_deleted(const Context& context, std::span<const Che
                   existing ? ". To bring back its trimmed records, give --at a time before they were deleted" : ""));
 }
 
-/// Adds what was written after a checkpoint, and has been trimmed since, from the `later` checkpoints.
-io::Flow<Result<Found>> close_gap(const Context& context, std::span<const CheckpointName> later, metadata::ViewPtr view,
-                                  metadata::TopicPtr topic, Found found) {
-  const auto is_of_topic = [&](const Found& one) {
-    return !one.content.topics().empty() && PartitionId(one.content.topics(0).id()) == topic->id;
-  };
-  if (topic->options.compacted || (!found.content.topics().empty() && !is_of_topic(found))) co_return found;
-  for (const CheckpointName& name : later) {
-    if (found.has_unfinished_abort || !needs_later_checkpoint(found.content, *view, *topic)) break;
-    if (!name.complete || name.version < topic->id.value()) continue;
-    WALRUS_CO_ASSIGN(const Found next, co_await read_topic(context, name, topic->name));
-    if (!is_of_topic(next)) break;
-    continue_with(found.content, next.content);
-    found.has_unfinished_abort = next.has_unfinished_abort;
-  }
-  co_return found;
-}
-
 bool has_settings(const TopicRestore& request) {
   return !request.settings.set.empty() || !request.settings.unset.empty();
 }
 
-/// A time selects the checkpoint before it. What was written between that one and a slip is in a `later` one.
-io::Flow<std::string> tell_of_newer(const Context& context, std::span<const CheckpointName> later,
-                                    const RestoreAdvice& advice, const Snapshot& chosen) {
-  std::string text;
-  Snapshot best = chosen;
-  for (const CheckpointName& name : later | std::views::take(kMaxNeighbours)) {
-    Result<Found> next = co_await read_topic(context, name, advice.request.topic);
-    if (!next || next->content.topics().empty()) continue;
-    if (!best.topics().empty() && next->content.topics(0).id() != best.topics(0).id()) break;
-    if (!text.empty() && !keeps_records_of(next->content, best)) break;
-    const std::uint64_t newer = count_offsets(next->content, chosen);
-    if (newer <= count_offsets(best, chosen)) continue;
-    best = std::move(next->content);
-    const std::string time = time_text(name.time_ms);
-    text = fmt::format(
-        "\n{} records were written after that checkpoint, and are in the one of {}. For a copy with them: {}", newer,
-        time, advice.copy_command(best, time));
-  }
-  co_return text;
+using Checkpoints = std::span<const CheckpointName>;
+
+/// The checkpoints after the Raft index `after`, up to the index `until`.
+Checkpoints between(Checkpoints names, metadata::Version after, metadata::Version until = UINT64_MAX) {
+  const auto begin = std::ranges::upper_bound(names, after, {}, &CheckpointName::version);
+  return {begin, std::ranges::upper_bound(begin, names.end(), until, {}, &CheckpointName::version)};
 }
 
-/// A topic may have lost its records to a slip before it was deleted. They are then in an `earlier` checkpoint.
-io::Flow<std::string> tell_of_older(const Context& context, std::span<const CheckpointName> earlier,
-                                    const RestoreAdvice& advice, const Snapshot& chosen) {
-  std::string text;
-  const Snapshot::Topic& topic = chosen.topics(0);
-  const std::uint64_t restored = count_offsets(chosen);
-  std::uint64_t most = restored;
-  if (restored > 0 && topic.options_version() <= topic.id()) co_return text;
-  for (const CheckpointName& name : earlier | std::views::reverse | std::views::take(kMaxNeighbours)) {
-    const Result<Found> one = co_await read_topic(context, name, advice.request.topic);
-    if (!one || one->content.topics().empty() || one->content.topics(0).id() != topic.id()) break;
-    if (count_offsets(one->content) <= most) continue;
-    most = count_offsets(one->content);
-    const std::string time = time_text(name.time_ms);
-    text = fmt::format(
-        "\nthe topic had {} records when it was deleted, but {} at the checkpoint of {}. {}For a copy with those: {}",
-        restored, most, time, gap_between(one->content, chosen), advice.copy_command(one->content, time));
+/// A time selects the checkpoint before it. What was written between that one and a slip is in a later one.
+io::Flow<std::string> tell_of_newer(const Context& context, Checkpoints names, const RestoreAdvice& advice,
+                                    const SavedTopic& chosen) {
+  Result<SavedTopic> first = chosen;
+  for (const CheckpointName& name :
+       between(names, chosen.checkpoint.version) | std::views::take(kMaxSearchedForNewTopic)) {
+    if (!first || first->id() != PartitionId()) break;
+    first = co_await read_topic(context, name, advice.request.topic);
   }
-  co_return text;
+  if (!first || first->id() == PartitionId()) co_return std::string();
+  const Result<SavedTopic> newest = co_await find_newest(context, between(names, first->checkpoint.version), *first);
+  if (!newest) co_return "\na later checkpoint cannot be read, and may have newer records: " + newest.error().message();
+  if (count_written(newest->content) <= count_written(chosen.content)) co_return std::string();
+  co_return fmt::format(
+      "\n{} records were written after that checkpoint, and before the one of {}. For a copy with them: {}",
+      count_written(newest->content) - count_written(chosen.content), time_text(newest->checkpoint.time_ms),
+      advice.joining_command(first->content, time_text(first->checkpoint.time_ms)));
+}
+
+/// A topic may have lost records to a slip before it was deleted. They are then in earlier checkpoints.
+io::Flow<std::string> tell_of_older(const Context& context, Checkpoints names, const RestoreAdvice& advice,
+                                    const SavedTopic& chosen) {
+  const Checkpoints earlier = between(names, std::max(chosen.id().value(), advice.view.backup().state.kept_from()) - 1,
+                                      chosen.checkpoint.version - 1);
+  if (earlier.empty() || keeps_records_of(chosen.content, Snapshot())) co_return std::string();
+  const Result<SavedTopic> oldest = co_await read_topic(context, earlier.front(), advice.request.topic);
+  if (!oldest || oldest->id() != chosen.id() || keeps_records_of(chosen.content, oldest->content)) {
+    co_return std::string();
+  }
+  co_return "\nearlier checkpoints have more records. For a copy with all of them: " +
+      advice.joining_command(oldest->content, time_text(oldest->checkpoint.time_ms));
+}
+
+/// Adds what was written after the checkpoint, and has been trimmed since, to a topic that is restored in place.
+io::Flow<Result<SavedTopic>> close_gap(const Context& context, Checkpoints names, metadata::ViewPtr view,
+                                       metadata::TopicPtr topic, SavedTopic found) {
+  if (topic->options.compacted) co_return found;
+  if (const Checkpoints own = between(names, topic->id.value()); found.id() == PartitionId() && !own.empty()) {
+    WALRUS_CO_ASSIGN(found, co_await read_topic(context, own.front(), topic->name));
+  }
+  if (found.id() != topic->id) co_return found;
+  const Checkpoints later = between(names, found.checkpoint.version);
+  WALRUS_CO_ASSIGN(JoinedTopic joined, co_await join_later(context, later, std::move(found), view));
+  co_return std::move(joined.saved);
+}
+
+struct RestoredContent {
+  SavedTopic found;
+  std::string until = {};   ///< the word of the reply for the last checkpoint that was joined
+  std::string others = {};  ///< lines about records that other checkpoints have
+};
+
+io::Flow<Result<RestoredContent>> with_later_records(const Context& context, Checkpoints names,
+                                                     const RestoreAdvice& advice, SavedTopic found) {
+  const metadata::Version first = found.checkpoint.version;
+  WALRUS_CO_ASSIGN(const SavedTopic newest, co_await find_newest(context, between(names, first), found));
+  WALRUS_CO_ASSIGN(JoinedTopic joined,
+                   co_await join_later(context, between(names, first, newest.checkpoint.version), std::move(found)));
+  RestoredContent content{.found = std::move(joined.saved), .until = " until=" + time_text(joined.until.time_ms)};
+  if (const std::optional<SavedTopic>& rest = joined.after_gap) {
+    const std::string time = time_text(rest->checkpoint.time_ms);
+    content.others =
+        fmt::format("\nthe copy ends before the checkpoint of {}, since {}. For a copy with the rest: {}", time,
+                    gap_between(content.found.content, rest->content), advice.joining_command(rest->content, time));
+  }
+  co_return content;
+}
+
+/// What the request asks for, of the topic that was `found` in its checkpoint. `existing` is the topic that is restored
+/// in place, or null.
+io::Flow<Result<RestoredContent>> gather_content(const Context& context, Checkpoints names, const RestoreAdvice& advice,
+                                                 metadata::ViewPtr view, metadata::TopicPtr existing,
+                                                 SavedTopic found) {
+  const TopicRestore& request = advice.request;
+  if (existing) {
+    WALRUS_CO_ASSIGN(found, co_await close_gap(context, names, view, existing, std::move(found)));
+    co_return RestoredContent{.found = std::move(found)};
+  }
+  if (request.with_later_records && found.id() != PartitionId()) {
+    co_return co_await with_later_records(context, names, advice, std::move(found));
+  }
+  std::string others;
+  if (request.at_ms == 0) {
+    others = co_await tell_of_older(context, names, advice, found);
+  } else if (!request.names_checkpoint) {
+    others = co_await tell_of_newer(context, names, advice, found);
+  }
+  co_return RestoredContent{.found = std::move(found), .others = std::move(others)};
 }
 
 Status check_restorable(const metadata::View& view, const metadata::TopicInfo& topic, const TopicRestore& request) {
@@ -208,31 +212,26 @@ io::Flow<Result<std::string>> restore_from_checkpoint(const Context& context, me
   Catalog catalog;
   WALRUS_CO_ASSIGN(catalog[state.timeline()].checkpoints, co_await list_checkpoints(context.bucket, state.timeline()));
   const std::vector<CheckpointName>& names = catalog[state.timeline()].checkpoints;
-  WALRUS_CO_ASSIGN(Found found, co_await (request.at_ms == 0 ? find_deleted(context, names, request.topic,
-                                                                            view->find_topic(request.topic))
-                                                             : find_at(context, catalog, request)));
-  const auto chosen = std::ranges::find(names, found.checkpoint, &CheckpointName::version);
-  const std::span<const CheckpointName> later(chosen + 1, names.end());
-  const std::string time = time_text(chosen->time_ms);
+  WALRUS_CO_ASSIGN(SavedTopic found, co_await (request.at_ms == 0 ? find_deleted(context, names, request.topic,
+                                                                                 view->find_topic(request.topic))
+                                                                  : find_at(context, catalog, request)));
+  const CheckpointName chosen = found.checkpoint;
+  const std::string time = time_text(chosen.time_ms);
 
   const RestoreAdvice advice{.view = *view, .request = request, .now_ms = context.loop.wall_ms()};
-  std::string others;
-  if (existing) {
-    WALRUS_CO_TRY(check_restorable(*view, *existing, request));
-    WALRUS_CO_ASSIGN(found, co_await close_gap(context, later, view, existing, std::move(found)));
-  } else if (request.at_ms == 0) {
-    others = co_await tell_of_older(context, std::span(names.begin(), chosen), advice, found.content);
-  } else if (!request.names_checkpoint) {
-    others = co_await tell_of_newer(context, later, advice, found.content);
-  }
+  if (existing) WALRUS_CO_TRY(check_restorable(*view, *existing, request));
+  WALRUS_CO_ASSIGN(RestoredContent gathered,
+                   co_await gather_content(context, names, advice, view, existing, std::move(found)));
+  found = std::move(gathered.found);
+  const std::string& others = gathered.others;
   if (found.content.topics().empty()) {
     co_return fail(ErrorCode::kNotFound, fmt::format("the checkpoint of {} has no topic {}{}", time, request.topic,
                                                      others.empty() ? "" : "; " + others.substr(1)));
   }
 
   metadata::RestoredTopic topic;
-  topic.set_timeline(chosen->timeline);
-  topic.set_checkpoint(chosen->version);
+  topic.set_timeline(chosen.timeline);
+  topic.set_checkpoint(chosen.version);
   topic.set_name(request.new_name.empty() ? request.topic : request.new_name);
   topic.set_in_place(existing != nullptr);
   Snapshot& content = *topic.mutable_content() = std::move(found.content);
@@ -243,7 +242,7 @@ io::Flow<Result<std::string>> restore_from_checkpoint(const Context& context, me
     if (!index) co_return fail(index.error().code, "the topic's records cannot be read: " + index.error().message());
   }
   WALRUS_CO_TRY(co_await propose_in_pieces(context, topic.SerializeAsString()));
-  std::string reply = time;
+  std::string reply = time + gathered.until;
   if (existing) reply += fmt::format(" prepended={}", count_prepended(content, *view));
   if (!existing) reply += fmt::format(" {}={}", was_compacted(content) ? "offsets" : "records", count_offsets(content));
   const bool is_partial = !existing && !found.short_partitions.empty();
@@ -252,13 +251,18 @@ io::Flow<Result<std::string>> restore_from_checkpoint(const Context& context, me
   if (is_partial) {
     reply += "\nthe checkpoint may lack the newest records of these partitions: " + short_list(found.short_partitions);
   }
-  reply += existing ? advice.group_warnings(content, *context.metadata.view()) : advice.earlier_loss(content);
+  if (existing) reply += advice.group_warnings(content, *context.metadata.view());
+  if (!existing && !request.with_later_records) reply += advice.earlier_loss(content);
   co_return reply + advice.loss_warning(content, time, topic.in_place(), !others.empty()) + others;
 }
 
 }  // namespace
 
 io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore request) {
+  if (request.with_later_records && request.at_ms == 0) {
+    co_return fail(ErrorCode::kInvalidArgument,
+                   "a restore with later records needs the time from which they count: give --at");
+  }
   WALRUS_CO_TRY(co_await context.barrier());
   const metadata::ViewPtr view = context.metadata.view();
   const metadata::TopicPtr named = view->find_topic(request.topic);

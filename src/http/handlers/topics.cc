@@ -161,6 +161,7 @@ Handled restore_topic(Exchange& exchange) {
                               .new_name = new_name,
                               .settings = change.configs.value_or(admin::ConfigChange()),
                               .defaults = exchange.context.topic_defaults};
+  WALRUS_CO_ASSIGN(request.with_later_records, exchange.parameters.flag("with_later_records"));
   if (const auto at = exchange.parameters.text("at")) {
     WALRUS_CO_ASSIGN(request.at_ms, protocol::parse_typed_time(*at));
     request.names_checkpoint = protocol::is_checkpoint_name(*at);
