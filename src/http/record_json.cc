@@ -40,13 +40,18 @@ bool set_bytes(Json& to, const std::string& name, std::string_view bytes, std::s
 
 }  // namespace
 
-Result<NewRecord> parse_record(std::string_view line, bool keeps_time) {
+Result<NewRecord> parse_record(std::string_view line, bool keeps_time, std::size_t partitions) {
   WALRUS_ASSIGN(Json json, parse_json_object(line));
   const bool has_value = json.contains("value") || json.contains("value_base64");
   if (json.contains("truncated")) return invalid_record("the record is only a preview; read it whole");
   if (!keeps_time) json.erase("timestamp_ms");
   WALRUS_ASSIGN(NewRecord record, walrus::record_json::take_record(json));
-  // A read adds these members. They are ignored, so that a record that was read can be written back unchanged.
+  const bool was_read = json.contains("topic") || json.contains("partition_count") || json.contains("offset");
+  if (partitions > 0 && record.partition && was_read && json["partition_count"] != partitions) {
+    *record.partition %= partitions;
+    if (record.key) record.partition.reset();
+  }
+  // A read adds these members. They are dropped, so that a record that was read can be written back unchanged.
   for (const char* name :
        {"topic", "topic_id", "partition_count", "offset", "value_bytes", "attempt", "key_decoded", "value_decoded"}) {
     json.erase(name);

@@ -15,8 +15,9 @@ namespace walrus::http {
 /// A record that a client writes.
 using NewRecord = walrus::record_json::Record;
 
-/// One line of a body with several records. kInvalidArgument says what is wrong.
-Result<NewRecord> parse_record(std::string_view line, bool keeps_time = false);
+/// One line of a body with several records. kInvalidArgument says what is wrong. With the number of the topic's
+/// `partitions`, a record that was read from a topic with another number is placed as `walrus-cli produce` does.
+Result<NewRecord> parse_record(std::string_view line, bool keeps_time = false, std::size_t partitions = 0);
 NewRecord copy_of(const storage::RecordView& record);
 /// kTooLarge or kInvalidArgument beyond the limits of a record.
 Status add_record(storage::BatchBuilder& batch, const NewRecord& record, std::int64_t now_ms);

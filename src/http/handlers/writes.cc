@@ -38,6 +38,7 @@ class TopicWrite {
         partitions_(std::move(partitions)),
         keyless_(exchange.context.loop.random() % partitions_.size()) {}
 
+  std::size_t partition_count() const { return partitions_.size(); }
   bool stamps_records() const { return partitions_.front()->topic->options.log_append_time; }
 
   Status add(const NewRecord& record) {
@@ -131,6 +132,9 @@ Status add_body(Exchange& exchange, TopicWrite& write) {
   if (exchange.parameters.has("keep_times")) {
     return fail(ErrorCode::kInvalidArgument, "keep_times needs application/x-ndjson, whose lines have a timestamp_ms");
   }
+  if (exchange.parameters.has("repartition")) {
+    return fail(ErrorCode::kInvalidArgument, "repartition needs application/x-ndjson, whose lines have a partition");
+  }
   NewRecord record{.key = exchange.parameters.text("key"), .value = std::move(exchange.request.body)};
   for (const std::string& header : exchange.parameters.all("header")) {
     const auto equals = header.find('=');
@@ -156,13 +160,15 @@ io::Flow<Status> add_lines(Exchange& exchange, TopicWrite& write) {
   }
   WALRUS_CO_ASSIGN(const std::string text, to_utf8(std::exchange(exchange.request.body, {})));
   WALRUS_CO_ASSIGN(const bool keeps_times, exchange.parameters.flag("keep_times"));
+  WALRUS_CO_ASSIGN(const bool repartitions, exchange.parameters.flag("repartition"));
   std::string_view rest = text;
   for (std::size_t number = 1; !rest.empty(); ++number) {
     if (number > kMaxLines) co_return fail(ErrorCode::kTooLarge, fmt::format("a body has at most {} lines", kMaxLines));
     if (number % kLinesPerTurn == 0) co_await io::delay(exchange.context.loop, io::Duration(0));
     const std::string_view line = protocol::take_until(rest, '\n');
     if (line.find_first_not_of(" \t\r") == std::string_view::npos) continue;
-    const Result<NewRecord> record = parse_record(line, keeps_times && !write.stamps_records());
+    const Result<NewRecord> record =
+        parse_record(line, keeps_times && !write.stamps_records(), repartitions ? write.partition_count() : 0);
     const Status added = record ? write.add(*record) : fail(record.error());
     if (!added) co_return fail(added.error().code, fmt::format("line {}: {}", number, added.error().detail));
   }
