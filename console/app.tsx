@@ -8,7 +8,7 @@ import { POLL_MS, Resource, useResource } from "./api/use_resource";
 import { AccessPage } from "./pages/access";
 import { DefaultsPage } from "./pages/configs";
 import { DiagnosticsPage } from "./pages/diagnostics";
-import { GroupPage } from "./pages/group";
+import { GroupPage, WholeGroupPage } from "./pages/group";
 import { GroupsPage } from "./pages/groups";
 import { LoginPage } from "./pages/login";
 import { MirrorsPage } from "./pages/mirrors";
@@ -40,7 +40,9 @@ function Page({ cluster, login }: { cluster: Resource<Cluster>; login: Login }) 
   switch (section) {
     case "": return login.may_describe_cluster ? <OverviewPage cluster={cluster} /> : <TopicsPage />;
     case "topics": return first ? <TopicPage name={first} /> : <TopicsPage />;
-    case "groups": return second ? <GroupPage topic={first} name={second} kind={query.kind} /> : <GroupsPage />;
+    case "groups":
+      if (second) return <GroupPage topic={first} name={second} kind={query.kind} />;
+      return first ? <WholeGroupPage name={first} kind={query.kind} /> : <GroupsPage />;
     case "nodes":
       if (second === "diagnostics") return <DiagnosticsPage id={first} />;
       return first ? <NodePage id={first} /> : <NodesPage cluster={cluster.data} />;

@@ -1,58 +1,73 @@
-// One group in one topic: a cursor, a work queue, or a consumer group or share group of Kafka clients.
-import { useEffect, useState } from "react";
-import { api, send } from "../api/client";
-import type { Group, Seek } from "../api/types";
+// A cursor, a work queue, or a consumer group or share group of Kafka clients: in all its topics, and in one.
+import { api } from "../api/client";
+import type { Group, GroupList, GroupRow } from "../api/types";
 import { useResource } from "../api/use_resource";
-import { Action, Dialog, Field, useFields } from "../ui/action";
+import { Action, Dialog } from "../ui/action";
 import { counted, whole } from "../ui/format";
-import { POSITIONS, usePosition } from "../ui/position";
-import { go, topicHref } from "../ui/route";
+import { go, groupHref, href, topicHref } from "../ui/route";
 import { Table } from "../ui/table";
 import { Absent, Facts, Failure, State, UserText } from "../ui/text";
-import { GroupState, Kind } from "./groups";
+import { GroupState, Kind, LagOfGroup } from "./groups";
 import { HistoryCharts } from "./history";
 import { Queue } from "./queue";
-import { LagTime, TopicLink } from "./shared";
+import { kindWords, ResetOffsets } from "./reset_offsets";
+import { CoverageNote, LagTime, TopicLink } from "./shared";
 import { HeldBackNote } from "./transactions";
 
-const TYPING_MS = 250;
+/** The most that one request lists. */
+const MAX_TOPICS = 1000;
+/** The cursor of GET, of which each topic has its own. */
+const SHARED = "_shared";
 
-const kindWords = (group?: Group) => (group?.has_twin ? ["--kind", group.kind === "kafka" ? "kafka" : "cursor"] : []);
 const twinKind = (group?: Group) => (group?.has_twin ? group.kind : undefined);
 
-function SeekGroup({ group, close }: { group: Group; close: () => void }) {
-  const { topic, name, partitions } = group;
-  const [{ to: typed, partition }, bind] = useFields({ to: "earliest", partition: "" });
-  const [to, shownTime] = usePosition(typed);
-  const url = api(["topics", topic, "groups", name, "seek"], { to, partition, kind: twinKind(group) });
-  const [preview, setPreview] = useState<{ url: string; seek?: Seek; error?: Error }>();
-  useEffect(() => {
-    let isWanted = true;
-    const ask = () => send<Seek>({ method: "POST", url, body: { dry_run: true } }).then((seek) => ({ seek }), (error: Error) => ({ error }));
-    const timer = setTimeout(() => ask().then((answer) => isWanted && setPreview({ url, ...answer })), TYPING_MS);
-    return () => {
-      isWanted = false;
-      clearTimeout(timer);
-    };
-  }, [url]);
-  const { seek, error } = preview?.url === url ? preview : { seek: undefined, error: undefined };
+/** The group's row in each of its topics, by the topic's name. */
+function useTopics(name: string, kind?: string) {
+  const { data, error } = useResource<GroupList>(name === SHARED ? null : api(["groups"], { name, sort: "topic", max: MAX_TOPICS }));
+  const all = data?.groups.filter((row) => row.topic) ?? [];
+  const rows = all.filter((row) => row.kind === (kind ?? all[0].kind));
+  return { list: data, error, rows, hasTwin: rows.length < all.length, isCut: data !== undefined && data.total > data.groups.length };
+}
+
+function Topics({ rows, chosen }: { rows: GroupRow[]; chosen?: string }) {
   return (
-    <Dialog title={<>Reset the offsets of <UserText text={name} /></>} verb="Reset" call={{ method: "POST", url }} disabled={!seek} close={close}
-      cli={["group", "reset", name, "--topic", topic, ...(partition ? ["--partition", partition] : []), "--to", to, ...kindWords(group)]}>
-      <div className="fields">
-        <Field label={`To: ${POSITIONS}`}><input {...bind("to")} className="mono" />{shownTime}</Field>
-        <Field label="Partition">
-          <select {...bind("partition")}>
-            <option value="">all</option>
-            {partitions.map((one) => <option key={one.partition}>{one.partition}</option>)}
-          </select>
-        </Field>
+    <Table label="Topics" rows={rows} id={(row) => row.topic} chosen={chosen} open={(row) => go(groupHref(row))} columns={[
+      { title: "Topic", cell: (row) => <a href={groupHref(row)}><UserText text={row.topic} /></a> },
+      { title: "Lag in records", width: 112, number: true, cell: (row) => <LagOfGroup group={row} /> },
+      { title: "Lag in time", width: 104, number: true, cell: (row) => <LagTime value={row.lag_seconds} /> },
+    ]} />
+  );
+}
+
+export function WholeGroupPage({ name, kind }: { name: string; kind?: string }) {
+  const { list, error, rows, hasTwin, isCut } = useTopics(name, kind);
+  const [group] = rows;
+  const times = rows.flatMap((row) => row.lag_seconds ?? []);
+  const reset = (close: () => void) => <ResetOffsets group={group} topics={rows.map((row) => row.topic)} hasTwin={hasTwin} close={close} />;
+  return (
+    <>
+      <div className="bar">
+        <h1 className="grow"><UserText text={name} /></h1>
+        <CoverageNote coverage={list?.coverage} />
+        {group && !isCut && <Action label="Reset offsets" dialog={reset} />}
       </div>
-      {error ? <Failure error={error} /> : (
-        <p role="status">{seek ? `${counted(seek.again, "record")} will come again, and ${whole(seek.skipped)} will be skipped.` : "Counting…"}</p>
+      <Failure error={error} />
+      {!group && (list || name === SHARED) && <div className="empty">No group of this name is listed.</div>}
+      {isCut && <p className="warning">Only its first {counted(rows.length, "topic")} are shown and counted. <code>walrus-cli group reset</code> takes all.</p>}
+      {group && (
+        <>
+          <Facts facts={{
+            Kind: <Kind group={group} />,
+            State: group.state && <GroupState group={rows.find((row) => row.lag_records > 0) ?? group} />,
+            "Lag in records": whole(rows.reduce((sum, row) => sum + row.lag_records, 0)),
+            "Lag in time": <LagTime value={times.length > 0 ? Math.max(...times) : null} />,
+            Members: group.members,
+          }} />
+          <h2>Topics</h2>
+          <Topics rows={rows} />
+        </>
       )}
-      {seek?.creates && <p className="warning">There is no such group. This creates it.</p>}
-    </Dialog>
+    </>
   );
 }
 
@@ -73,9 +88,13 @@ function Positions({ group }: { group: Group }) {
 export function GroupPage({ topic, name, kind }: { topic: string; name: string; kind?: string }) {
   const path = ["topics", topic, "groups", name];
   const { data: group, error } = useResource<Group>(api(path, { kind }));
+  const { rows, hasTwin, isCut } = useTopics(name, group?.kind ?? kind);
+  const topics = isCut ? [topic] : [...new Set([topic, ...rows.map((row) => row.topic)])].sort();
+  const reset = (close: () => void) =>
+    group && <ResetOffsets group={group} topics={topics} shown={group} hasTwin={hasTwin || Boolean(group.has_twin)} close={close} />;
   const remove = (close: () => void) => (
     <Dialog title={<>Delete <UserText text={name} /></>} verb="Delete" confirm={name} call={{ method: "DELETE", url: api(path, { kind: twinKind(group) }) }}
-      cli={["group", "delete", name, "--topic", topic, ...kindWords(group)]} done={() => go(topicHref(topic, { tab: "groups" }))} close={close}>
+      cli={["group", "delete", name, "--topic", topic, ...kindWords(twinKind(group))]} done={() => go(topicHref(topic, { tab: "groups" }))} close={close}>
       <p>The group loses its position in this topic. The records stay.</p>
     </Dialog>
   );
@@ -83,7 +102,7 @@ export function GroupPage({ topic, name, kind }: { topic: string; name: string; 
     <>
       <div className="bar">
         <h1 className="grow"><UserText text={name} /></h1>
-        {group && <Action label="Reset offsets" dialog={(close) => <SeekGroup group={group} close={close} />} />}
+        {group && <Action label="Reset offsets" dialog={reset} />}
         {group && <Action label="Delete group" className="danger" dialog={remove} />}
       </div>
       <Failure error={error} />
@@ -100,6 +119,9 @@ export function GroupPage({ topic, name, kind }: { topic: string; name: string; 
             Leased: group.leased,
             Failed: group.failed,
           }} />
+          {rows.some((row) => row.topic !== topic) && (
+            <p>This page shows one of the group&apos;s topics. <a href={href(["groups", name], { kind: group.kind })}>Show all its topics</a></p>
+          )}
           {group.has_twin && <State tone="warning">A cursor and a group of Kafka clients have this name. Delete the one that nobody uses</State>}
           {group.unanswered_partitions.length > 0 && (
             <State tone="warning">No answer for {counted(group.unanswered_partitions.length, "partition")}</State>
@@ -126,6 +148,7 @@ export function GroupPage({ topic, name, kind }: { topic: string; name: string; 
           )}
           <h2>Partitions</h2>
           <Positions group={group} />
+          {rows.length > 1 && <><h2>Topics of the group</h2><Topics rows={rows} chosen={topic} /></>}
         </>
       )}
     </>

@@ -28,25 +28,32 @@ export function GroupState({ group: { state, lag_records } }: { group: Pick<Grou
   return <State tone={state === "Stable" ? "good" : state === "Empty" && lag_records === 0 ? "muted" : "warning"}>{state}</State>;
 }
 
-function LagOfGroup({ group: { lag_records, partitions_without_offset = 0 } }: { group: GroupRow }) {
+export function LagOfGroup({ group: { lag_records, partitions_without_offset = 0 } }: { group: GroupRow }) {
   const title = `No offset yet in ${counted(partitions_without_offset, "partition")}: all their records count`;
   return <><LagRecords value={lag_records} />{partitions_without_offset > 0 && <span title={title}>*</span>}</>;
 }
 
 const hasPage = (group: GroupRow) => Boolean(group.topic && group.name);
+const otherTopics = ({ topic_count = 1 }: GroupRow) => topic_count - 1;
+const pageOf = (group: GroupRow) => (otherTopics(group) > 0 ? href(["groups", group.name], { kind: group.kind }) : groupHref(group));
+
+function TopicsOfGroup({ group }: { group: GroupRow }) {
+  if (otherTopics(group) > 0) return <>{counted(otherTopics(group) + 1, "topic")}</>;
+  return group.topic ? <TopicLink name={group.topic} /> : <Absent>none</Absent>;
+}
 
 function GroupName({ group }: { group: GroupRow }) {
   if (group.name === "") return <Absent>no group id</Absent>;
-  return hasPage(group) ? <a href={groupHref(group)}><UserText text={group.name} /></a> : <UserText text={group.name} />;
+  return hasPage(group) ? <a href={pageOf(group)}><UserText text={group.name} /></a> : <UserText text={group.name} />;
 }
 
 const activityOf = ({ kind, leased = 0, failed = 0 }: GroupRow) => (kind === "queue" ? `${whole(leased)} leased, ${whole(failed)} failed` : "");
 
 export function GroupTable({ groups, brief = false, sort, empty }: { groups?: GroupRow[]; brief?: boolean; sort?: string; empty: ReactNode }) {
   return (
-    <Table label="Groups" rows={groups} id={groupHref} open={(group) => hasPage(group) && go(groupHref(group))} sort={sort} empty={empty} columns={[
+    <Table label="Groups" rows={groups} id={pageOf} open={(group) => hasPage(group) && go(pageOf(group))} sort={sort} empty={empty} columns={[
       { title: "Group", sort: "name", cell: (group) => <GroupName group={group} /> },
-      { title: "Topic", sort: "topic", cell: (group) => (group.topic ? <TopicLink name={group.topic} /> : <Absent>none</Absent>) },
+      { title: "Topic", sort: "topic", cell: (group) => <TopicsOfGroup group={group} /> },
       !brief && { title: "Kind", width: 96, only: "wide", cell: (group) => <Kind group={group} /> },
       !brief && { title: "State", width: 176, only: "wide", cell: (group) => <GroupState group={group} /> },
       !brief && { title: "Members", width: 84, number: true, only: "wide", cell: (group) => group.members },
@@ -60,7 +67,7 @@ export function GroupTable({ groups, brief = false, sort, empty }: { groups?: Gr
 /** All groups, or with `topic` those that read it. */
 export function GroupsPage({ topic }: { topic?: string }) {
   const { q, sort = "lag", skip } = useRoute().query;
-  const { data, error } = useResource<GroupList>(api(["groups"], { q, topic, sort, skip }));
+  const { data, error } = useResource<GroupList>(api(["groups"], { q, topic, merge: true, sort, skip }));
   const none = <>A group appears here once it has read or has members.<Command line={`walrus-cli consume ${quoted(topic ?? "logs")} --group audit`} /></>;
   return (
     <>

@@ -43,6 +43,34 @@ class Operations(ConsoleCase):
         page.submit("Reset")
         page.see_column("Partitions", "Lag", ["3", "0"])
 
+    def test_a_group_of_several_topics_has_one_row_and_one_reset(self):
+        node, page = self.start(), self.page
+        for topic, records in ("a", 3), ("b", 5), ("c", 9):
+            self.topic(node, topic, [b"x"] * records)
+            call(node, "POST", f"topics/{topic}/groups/billing/commit?offset=2")
+        call(node, "POST", "topics/a/groups/billing2/commit?offset=1")
+        page.open(node, "groups?sort=name")
+        page.see_column("Groups", "Topic", ["3 topics", "a"])
+        page.see_column("Groups", "Lag in records", ["11", "2"])
+        page.fill(q="c")
+        page.see_column("Groups", "Lag in records", ["11"])
+        page.click("billing")
+        page.see_column("Topics", "Lag in records", ["1", "3", "7"])
+        page.click("Reset offsets")
+        page.fill(to="1")
+        page.see("An offset needs one topic", "dialog [role=alert]")
+        page.fill(to="earliest")
+        page.see("6 records will come again", "dialog")
+        page.see("walrus-cli group reset billing --to earliest", "dialog")
+        page.submit("Reset")
+        self.assertEqual([call(node, "GET", f"topics/{topic}/groups/billing")["lag_records"] for topic in "abc"], [3, 5, 9])
+        page.click("b")
+        page.see_column("Partitions", "Lag", ["5"])
+        page.see_column("Topics", "Topic", ["a", "b", "c"])
+        page.click("Reset offsets")
+        page.fill(to="latest")
+        page.see("and 5 will be skipped", "dialog")
+
     def test_a_mirror_shows_its_lag_and_why_it_has_stopped(self):
         node, page = self.start(), self.page
         source = self.start_mirror(node)
