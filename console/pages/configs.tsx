@@ -12,6 +12,7 @@ import { meaningOf, parseSetting, withUnit } from "../ui/units";
 type Config = Topic["configs"][0];
 
 const SOURCES = { topic: "set", cluster: "default of the cluster", creation: "default at creation", default: "default" };
+const sourceOf = (config: Config) => (config.has_effect ? SOURCES[config.source] : "stored, without effect");
 
 function AlterConfig({ topic, config, close }: { topic?: string; config: Config; close: () => void }) {
   const { name } = config;
@@ -42,10 +43,9 @@ export function ConfigTable({ topic, configs, lacks }: { topic?: string; configs
     <div className="configs">
       <Table label="All settings" rows={configs} id={(config) => config.name} empty={needsAcl("describe_configs topic")} columns={[
         { title: "Name", cell: (config) => <UserText text={config.name} /> },
-        { title: "Value", cell: (config) => <UserText text={config.value} /> },
+        { title: "Value", cell: (config) => <><UserText text={config.value} /><div className="narrow muted">{sourceOf(config)}</div></> },
         { title: "Meaning", only: "wide", cell: (config) => meaningOf(config.name, config.value) },
-        { title: "Source", only: "wide",
-          cell: (config) => <span className="muted">{config.has_effect ? SOURCES[config.source] : "stored, without effect"}</span> },
+        { title: "Source", only: "wide", cell: (config) => <span className="muted">{sourceOf(config)}</span> },
         { title: "", width: 52, cell: (config) => (
           <Action label="Edit" className="plain" lacks={lacks} dialog={(close) => <AlterConfig topic={topic} config={config} close={close} />} />
         ) },

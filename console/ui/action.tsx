@@ -86,7 +86,7 @@ export function Dialog<Answer>({ title, verb, call, cli, confirmLosses, disabled
   const form = (
     <form onSubmit={submit} aria-busy={isBusy}>
       {children}
-      {losses && <Losses preview={losses} />}
+      {losses && <Losses preview={losses} isByRetention />}
       {confirm !== undefined && (
         <label className="field">
           <span>Type <UserText text={confirm} /> to confirm</span>

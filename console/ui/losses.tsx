@@ -12,7 +12,8 @@ export const dryRun = (call: Call): Promise<DeletionPreview> =>
 
 export const deletesRecords = ({ topics, unlisted_topics }: DeletionPreview): boolean => topics.length + unlisted_topics > 0;
 
-export function Losses({ preview }: { preview: DeletionPreview }) {
+/** `isByRetention`: a setting changes, and the records go later. */
+export function Losses({ preview, isByRetention = false }: { preview: DeletionPreview; isByRetention?: boolean }) {
   if (!deletesRecords(preview)) return <p role="status">This deletes none of the present records.</p>;
   return (
     <div role="status">
@@ -25,6 +26,13 @@ export function Losses({ preview }: { preview: DeletionPreview }) {
         </div>
       ))}
       {preview.unlisted_topics > 0 && <p className="warning">Records are deleted in {counted(preview.unlisted_topics, "topic")} that you may not describe.</p>}
+      {isByRetention && preview.topics.some(({ records }) => records > 0) && (
+        <p>
+          They do not go at once: retention deletes whole segments, and only sealed ones. With a limit by age, a segment goes that long after it
+          was sealed, and the count includes records that reach this age within the next hour.
+        </p>
+      )}
+      {preview.has_bucket && !preview.backup_warning && <p>The backup can undo this with Restore topic, for as long as it keeps its checkpoints.</p>}
       {!preview.has_bucket && <p>The cluster has no backup, so this cannot be undone.</p>}
       {preview.backup_warning && <p className="warning">{preview.backup_warning}</p>}
     </div>

@@ -88,6 +88,7 @@ class Values(ConsoleCase):
         page.fill(contains="Müller 🦭")
         page.press("\ue007")
         page.see_column("Records", "Value", [readable])
+        page.see("The search looks at the stored bytes")
         page.open(node, "topics/names?record=0:0")
         page.see('"name": "Zoë Müller 🦭"', ".pane")
 

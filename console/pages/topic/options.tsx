@@ -4,6 +4,7 @@ import { api } from "../../api/client";
 import type { Topic, TopicList } from "../../api/types";
 import { useResource } from "../../api/use_resource";
 import { Dialog, Field, useFields } from "../../ui/action";
+import { counted } from "../../ui/format";
 import { go, topicHref } from "../../ui/route";
 import { Meaning } from "../../ui/setting";
 import { UserText } from "../../ui/text";
@@ -21,6 +22,8 @@ const LABELS = {
 };
 type Option = keyof typeof LABELS;
 const OPTIONS = Object.keys(LABELS) as Option[];
+
+const KAFKA_NAME = /^(?!\.\.?$)[\w.-]+$/;
 
 const POLICIES = {
   delete: "delete: keep records until their retention ends",
@@ -61,7 +64,8 @@ function parseConfig(line: string): { name: string; value: string; error?: strin
 
 export function CreateTopic({ close }: { close: () => void }) {
   const [{ name, policy, configs: text }, bind] = useFields({ name: "", policy: "delete", configs: "" });
-  const defaults: Partial<Record<Option, number>> = useResource<TopicList>(api(["topics"], { max: 1 }), 0).data?.defaults ?? {};
+  const list = useResource<TopicList>(api(["topics"], { max: 1 }), 0).data;
+  const defaults: Partial<Record<Option, number>> = list?.defaults ?? {};
   const unset = (option: Option) => meaningOf(option, String(defaults[option])) || String(defaults[option] ?? "");
   const { query, isValid, fields } = useOptions(OPTIONS.slice(0, policy === "compact" ? 2 : 4), unset);
   const typed = text.split("\n").filter((line) => line.trim()).map(parseConfig);
@@ -74,10 +78,20 @@ export function CreateTopic({ close }: { close: () => void }) {
       call={{ method: "PUT", url: api(["topics", name || "NAME"], query), body }}
       cli={["topic", "create", name || "NAME", ...words]}>
       <Field label="Name"><input {...bind("name")} className="mono" /></Field>
+      {name && !KAFKA_NAME.test(name) && (
+        <p className="warning" role="status">
+          Kafka&apos;s clients cannot see this topic: their names have only letters, digits, dots, underscores and dashes, and are neither . nor ..
+        </p>
+      )}
       <Field label="Cleanup policy">
         <select {...bind("policy")}>{Object.entries(POLICIES).map(([value, label]) => <option key={value} value={value}>{label}</option>)}</select>
       </Field>
       {fields}
+      {list && Number(query.replicas) > list.coverage.nodes && (
+        <p className="warning" role="status">
+          The cluster has only {counted(list.coverage.nodes, "node")}. The topic has one replica on each node until more nodes join.
+        </p>
+      )}
       <Field label="More configs, a NAME=VALUE on each line">
         <textarea {...bind("configs")} className="mono" style={{ height: 52 }} placeholder="max.message.bytes=2 MB" />
         {wrong && <span className="problem" role="alert"><UserText text={wrong.name} />: {wrong.error}</span>}

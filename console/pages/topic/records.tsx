@@ -90,6 +90,12 @@ export function RecordsTab({ topic }: { topic: Topic }) {
       <Filters key={JSON.stringify([filters, query.from])} topic={topic} query={query} partition={partition} />
       <Timeline topic={topic} partition={partition} shown={records?.map((record) => record.timestamp_ms) ?? []} jump={(from) => go(link({ from }))} />
       <Failure error={error ?? tail.error} />
+      {query.contains && (
+        <p className="muted">
+          The search looks at the stored bytes, so it can miss what is decoded from Avro or Protobuf, such as numbers. To search that,
+          use <code>walrus-cli tail --decode --contains</code>.
+        </p>
+      )}
       {query.follow && (
         <p className="muted">
           Following. It pauses while you point at the table or scroll down.{tail.hasSkipped && " Records come too fast to show them all."}

@@ -52,6 +52,9 @@ export function TopicPage({ name }: { name: string }) {
       <Failure error={error} />
       {topic && (
         <>
+          {topic.records === 0 && topic.bytes > 0 && topic.health === "healthy" && (
+            <p className="muted">Deleted records count toward the size until their whole segment is deleted.</p>
+          )}
           <HeldBackNote topic={name} />
           <nav className="tabs" aria-label="Tabs">
             {Object.entries(TABS).map(([each, label]) => (

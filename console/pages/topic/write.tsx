@@ -15,11 +15,12 @@ export function WriteFile({ topic, close }: { topic: string; close: () => void }
   const isTooLarge = file !== undefined && file.size > MAX_FILE_BYTES;
   return (
     <Dialog<Written> title={<>Write a file to <UserText text={topic} /></>} verb="Write" disabled={!file || isTooLarge} close={close}
-      call={{ method: "POST", url: api(["topics", topic, "records"], { keep_times: keepsTimes }), body: file ?? new File([], "FILE") }}
+      call={{ method: "POST", url: api(["topics", topic, "records"], { keep_times: keepsTimes, repartition: true }),
+        body: file ?? new File([], "FILE") }}
       result={({ written, partitions }) => <p>{counted(written, "record")} written to {counted(partitions.length, "partition")}.</p>}>
       <p>
         Each line is a record, such as <code>{'{"key": "a", "value": "b"}'}</code>, as <code>walrus-cli tail --format json</code> writes them.
-        If a line is wrong, nothing is written.
+        Records from a topic with another number of partitions are placed by their keys. If a line is wrong, nothing is written.
       </p>
       <Field label="File"><input type="file" name="file" onChange={(event) => setFile(event.target.files?.[0])} /></Field>
       <Check label="Keep the timestamps that the lines have" checked={keepsTimes} set={setKeepsTimes} />
