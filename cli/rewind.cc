@@ -5,11 +5,14 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
+#include <iterator>
 #include <map>
 #include <thread>
 
 #include "base/standard_streams.h"
 #include "cli/one_off.h"
+#include "client/answer.h"
 #include "protocol/name_word.h"
 #include "walrus/client/partitions.h"
 
@@ -39,28 +42,42 @@ client::Result<std::uint64_t> position_of(client::Connection& connection, const 
   return std::unexpected(client::Error{.kind = client::ErrorKind::kServer, .text = "the group is gone"});
 }
 
+/// Transactions and compaction leave offsets without a record, which no other reader can have taken.
+client::Result<bool> has_record_between(client::Connection& connection, const std::string& partition,
+                                        std::uint64_t first, std::uint64_t end) {
+  while (first < end) {
+    const auto page = client::records_of(connection.call(fmt::format("FETCH {} {} max=1 bytes=1", partition, first)));
+    if (!page) return std::unexpected(page.error());
+    if (!page->empty()) return (*page)[0].offset < end;
+    if (page->next_offset() <= first) return true;
+    first = page->next_offset();
+  }
+  return false;
+}
+
 /// One attempt. Fails with the error of the request that failed.
 client::Result<Unprinted> try_once(client::Connection& connection, const std::string& topic, const std::string& group,
                                    const std::vector<OffsetRange>& ranges) {
   const auto position = position_of(connection, topic, group);
   if (!position) return std::unexpected(position.error());
-  Unprinted unprinted;
-  const OffsetRange& last = ranges.back();
-  if (last.end < *position) {
-    unprinted.lost = ranges;
-    unprinted.reason = "others have read on since";
-    return unprinted;
+  Unprinted unprinted{.next = UINT64_MAX};
+  auto range = ranges.rbegin();
+  for (; range != ranges.rend(); ++range) {
+    const auto is_theirs = has_record_between(connection, topic, range->end, std::min(unprinted.next, *position));
+    if (!is_theirs) return std::unexpected(is_theirs.error());
+    if (*is_theirs) break;
+    unprinted.rewound += range->end - range->first;
+    unprinted.next = std::min(unprinted.next, range->first);
   }
+  if (range == ranges.rbegin()) return Unprinted{.lost = ranges, .reason = "others have read on since"};
   // Records from the position on will be delivered anyway.
-  if (last.first < *position) {
-    const auto sought = ask(connection, fmt::format("SEEK {} {} {}", topic, protocol::name_word(group), last.first));
+  if (unprinted.next < *position) {
+    const auto sought =
+        ask(connection, fmt::format("SEEK {} {} {}", topic, protocol::name_word(group), unprinted.next));
     if (!sought) return std::unexpected(sought.error());
   }
-  unprinted.rewound = last.end - last.first;
-  unprinted.next = last.first;
-  for (const OffsetRange& range : ranges) {
-    if (range.end <= last.first) unprinted.lost.push_back(range);
-  }
+  std::copy_if(ranges.begin(), range.base(), std::back_inserter(unprinted.lost),
+               [&unprinted](const OffsetRange& earlier) { return earlier.end <= unprinted.next; });
   if (!unprinted.lost.empty()) unprinted.reason = "others have read records after them";
   return unprinted;
 }
@@ -97,8 +114,9 @@ std::string text_of(const Unprinted& unprinted, const std::string& topic) {
         end - first == 1 ? fmt::format("record {} was", first) : fmt::format("records {} to {} were", first, end - 1);
     text += fmt::format(
         "{} taken from the topic but could not be written, and will not come again: {}. To see what is missing: "
-        "walrus-cli tail {} --from {} --max {}\n",
-        which, unprinted.reason, client::partition_name(topic, partition), first, end - first);
+        "walrus-cli tail {} --from {} --max {}{}\n",
+        which, unprinted.reason, client::partition_name(topic, partition), first, end - first,
+        partition == 0 && !topic.contains('#') ? " --partition 0" : "");
   }
   if (unprinted.lost.size() > kMaxNamed) {
     text += fmt::format("the same of {} records in all\n", with_commas(records_in(unprinted.lost)));
