@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <limits>
 #include <system_error>
 
@@ -58,12 +59,17 @@ class Consumer {
 
   /// Consumes records from the topic's partitions in turn, and writes them to stdout.
   void take() {
-    if (partitions_ == 0) {
+    if (partitions_ == 0 ||
+        (options_.follow && std::chrono::steady_clock::now() - described_at_ >= kDescribeInterval)) {
       const auto described = description_of(connection_, options_.topic);
       if (!described && described.error().kind == client::ErrorKind::kServer) return refused(described.error(), 0);
       if (!described) return lose_connection(described.error(), 0);
-      partitions_ = client::partitions_in(*described);
-      if (options_.summary == Progress::Style::kPlain) note_held_back(connection_, options_.topic, *described);
+      if (partitions_ == 0 && options_.summary == Progress::Style::kPlain) {
+        note_held_back(connection_, options_.topic, *described);
+      }
+      partitions_ = std::max(partitions_, client::partitions_in(*described));
+      described_at_ = std::chrono::steady_clock::now();
+      if (finished()) return;
     }
     const std::uint64_t requested = std::min<std::uint64_t>(window_, wanted_ - taken_);
     const std::string partition = client::partition_name(options_.topic, partition_);
@@ -164,6 +170,7 @@ class Consumer {
   bool answered_ = false;         // any request was answered
   bool reported_ = false;         // an error was reported and no record came since
   RetryDelay pause_{std::chrono::milliseconds(10), std::chrono::milliseconds(200)};
+  std::chrono::steady_clock::time_point described_at_;
   bool failed_ = false;
   std::string error_;
   Unprinted unprinted_;

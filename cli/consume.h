@@ -8,7 +8,7 @@
 // ends the program at once.
 //
 // Without follow it ends at the end of the topic. With follow it polls again after 10 ms, then after twice as long, up
-// to 200 ms, and it reconnects when the connection breaks. Main thread.
+// to 200 ms, takes up new partitions, and reconnects when the connection breaks. Main thread.
 #pragma once
 
 #include "cli/exit_status.h"

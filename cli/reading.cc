@@ -11,7 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/partition_name.h"
 #include "cli/api.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
@@ -27,7 +26,6 @@ namespace walrus::cli {
 namespace {
 
 constexpr std::uint64_t kRecordsAtATime = 1'000;
-constexpr std::size_t kMaxHeldBackNotes = 10;
 constexpr auto kWait = std::chrono::milliseconds(1'000);  // how long the server waits for new records
 constexpr auto kPauseAfterBreak = std::chrono::milliseconds(200);
 
@@ -65,7 +63,7 @@ class Reading {
     for (partition_ = 0; partition_ < positions_.size() && !options_.from.empty(); ++partition_) {
       const auto sought = ask(connection_, fmt::format("SEEK {} {} {}", partition_name(),
                                                        protocol::name_word(options_.group), options_.from));
-      if (!sought) return report(sought.error(), RequestKind::kOther, options_.topic);
+      if (!sought) return give_up(sought.error());
     }
     partition_ = 0;
     const auto request = [this] {
@@ -97,10 +95,49 @@ class Reading {
     const auto description = description_of(connection_, options_.topic);
     if (!description) return std::unexpected(description.error());
     positions_.resize(client::partitions_in(*description));
+    topic_id_ = topic_id_in(*description);
+    described_at_ = std::chrono::steady_clock::now();
     if (options_.group.empty() || options_.summary == Progress::Style::kPlain) {
       note_held_back(connection_, options_.topic, *description);
     }
     return {};
+  }
+
+  static std::string topic_id_in(std::string_view description) {
+    const OrderedJson topic = OrderedJson::parse(description, nullptr, false);
+    return topic.contains("topic_id") ? json_line(topic.at("topic_id")) : "";
+  }
+
+  /// Takes up new partitions, from their start. Fails if tail's offsets are those of a deleted topic; a group's offsets
+  /// are deleted with it. A refusal is left to the next read.
+  client::Result<void> describe_again() {
+    const auto reply = reply_to("DESCRIBE " + options_.topic);
+    if (!reply) return std::unexpected(reply.error());
+    described_at_ = std::chrono::steady_clock::now();
+    if (!*reply || (*reply)->kind == client::Reply::Kind::kError) return {};
+    const bool is_tail = options_.group.empty();
+    if (is_tail && !topic_id_.empty() && topic_id_in((*reply)->payload) != topic_id_) {
+      return std::unexpected(
+          client::Error{.kind = client::ErrorKind::kServer,
+                        .text = "the topic was deleted and created again; --from earliest reads the new one"});
+    }
+    const std::size_t count = client::partitions_in((*reply)->payload);
+    if (count > positions_.size()) positions_.resize(count, Position{.fetch_from = is_tail ? "earliest" : ""});
+    return {};
+  }
+
+  /// The next records of the current partition.
+  template <class Request>
+  client::Result<client::Records> next_page(Request request) {
+    if (!options_.follow) return page(request());
+    if (std::chrono::steady_clock::now() - described_at_ >= kDescribeInterval) {
+      if (const auto same = describe_again(); !same) return std::unexpected(same.error());
+    }
+    auto got = page(request());
+    if (!got && got.error().text.starts_with("offset out of range")) {
+      if (const auto same = describe_again(); !same) return std::unexpected(same.error());
+    }
+    return got;
   }
 
   /// Where tail begins in the current partition, and where it ends.
@@ -168,20 +205,27 @@ class Reading {
            (!from.starts_with('@') || got.next_offset() < got.end_offset());
   }
 
-  /// Sends a request that moves no cursor. Returns no records, without waiting for the reply, after a request to stop
+  /// Sends a request that moves no cursor. Returns nothing, without waiting for the reply, after a request to stop
   /// or once nothing reads stdout.
-  client::Result<client::Records> page(const std::string& request) {
+  client::Result<std::optional<client::Reply>> reply_to(const std::string& request) {
     const auto timeout = options_.follow ? kWait : std::chrono::milliseconds(0);
     if (const auto queued = connection_.enqueue(request, timeout); !queued) return std::unexpected(queued.error());
     while (!ended()) {
-      const auto reply = connection_.take_reply();
-      if (!reply) return std::unexpected(reply.error());
-      if (*reply) return client::records_of(**reply);
+      auto reply = connection_.take_reply();
+      if (!reply || *reply) return reply;
       const std::array<int, 2> also = {stop_.descriptor(), output_.descriptor()};
       connection_.wait_ready(also);
     }
     connection_.close();
-    return client::Records();
+    return std::nullopt;
+  }
+
+  client::Result<client::Records> page(const std::string& request) {
+    if (ended()) return client::Records();
+    const auto reply = reply_to(request);
+    if (!reply) return std::unexpected(reply.error());
+    if (!*reply) return client::Records();
+    return client::records_of(**reply);
   }
 
   bool ended() { return stop_.requested() || output_.closed(); }
@@ -210,7 +254,7 @@ class Reading {
         continue;
       }
       if (ended()) return status_of_end();
-      const auto got = page(request());
+      const auto got = next_page(request);
       if (!got) {
         if (!pause_if_retriable(got.error())) return give_up(got.error());
         continue;
@@ -241,7 +285,8 @@ class Reading {
   /// kOther, since kRead would say that a record may be lost.
   ExitStatus give_up(const client::Error& error) {
     failure_ = error.text;
-    const ExitStatus status = report(error, RequestKind::kOther, options_.topic);
+    const ExitStatus status =
+        report(with_range_advice(error, options_, partition_, positions_.size()), RequestKind::kOther, options_.topic);
     return status == ExitStatus::kUnreachable && taken_ > 0 ? ExitStatus::kRefused : status;
   }
 
@@ -294,6 +339,8 @@ class Reading {
   RecordLines lines_;
   std::vector<Position> positions_;  // by partition
   std::uint32_t partition_ = 0;      // the partition being read
+  std::string topic_id_;
+  std::chrono::steady_clock::time_point described_at_;
   client::Error error_{};
   std::string failure_;  // why the command ended
   std::uint64_t taken_ = 0;
@@ -325,39 +372,6 @@ ExitStatus Reading::rewind_unprinted(ExitStatus status) {
 }
 
 }  // namespace
-
-bool reports_missing_partition(client::Connection& connection, const std::string& name) {
-  const auto split = split_partition_name(name);
-  if (!split || ask(connection, "DESCRIBE " + name)) return false;
-  const auto described = ask(connection, fmt::format("DESCRIBE {}", split->topic));
-  const std::uint32_t count = described ? client::partitions_in(*described) : UINT32_MAX;
-  if (split->index < count) return false;
-  print_error(printable(fmt::format("{} has the partitions 0 to {}", split->topic, count - 1)));
-  return true;
-}
-
-void note_held_back(client::Connection& connection, const std::string& name, const std::string& description) {
-  const OrderedJson topic = OrderedJson::parse(description, nullptr, false);
-  if (!topic.contains("partitions_in_transactions")) return;
-  const bool is_partition = name.ends_with("#0") || split_partition_name(name);
-  std::size_t notes = 0;
-  for (const OrderedJson& listed : topic["partitions_in_transactions"]) {
-    const std::string partition = listed.get<std::string>();
-    if (is_partition && partition != name && partition + "#0" != name) continue;
-    const auto state = ask_json(connection, "STATE " + partition);
-    if (!state) return;  // reading will fail, too, and say why
-    if (!state->contains("last_stable_offset")) continue;
-    if (++notes > kMaxHeldBackNotes) {
-      return print_error("so are those of more partitions: see walrus-cli topic describe");
-    }
-    const auto split = split_partition_name(partition);
-    print_error(printable(fmt::format(
-        "the records of partition {} from offset {} on are held back by {}: see walrus-cli transaction list",
-        split ? split->index : 0, cell_of(*state, "last_stable_offset"),
-        state->contains("held_back_by") ? "the open transaction of " + cell_of(*state, "held_back_by")
-                                        : "an open transaction")));
-  }
-}
 
 ExitStatus run_tail(client::Connection& connection, const ReadingOptions& options) {
   if (reports_missing_partition(connection, options.topic)) return ExitStatus::kRefused;

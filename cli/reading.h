@@ -3,9 +3,11 @@
 //
 // tail moves no cursor. consume --group commits the records that it has written. If it is interrupted, the next one
 // starts with the first record that was not written; it may repeat the last records, and never skips one. With follow
-// both wait for new records at the server, and reconnect when the connection breaks. Main thread.
+// both wait for new records at the server, take up new partitions, and reconnect when the connection breaks. Main
+// thread.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -17,6 +19,9 @@
 #include "walrus/client/connection.h"
 
 namespace walrus::cli {
+
+/// How often a reader that follows a topic looks for new partitions.
+inline constexpr auto kDescribeInterval = std::chrono::seconds(2);
 
 struct ReadingOptions {
   std::string topic{};
@@ -37,6 +42,10 @@ bool reports_missing_partition(client::Connection& connection, const std::string
 
 /// Names on stderr the partitions of `name` in which an open transaction hides records. `description` is of DESCRIBE.
 void note_held_back(client::Connection& connection, const std::string& name, const std::string& description);
+
+/// Makes "offset out of range" name the partition, which counts among the `count` that are read, and say what to write.
+client::Error with_range_advice(client::Error error, const ReadingOptions& options, std::uint32_t partition,
+                                std::size_t count);
 
 ExitStatus run_tail(client::Connection& connection, const ReadingOptions& options);
 ExitStatus run_group_consume(client::Connection& connection, const ReadingOptions& options);
