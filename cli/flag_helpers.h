@@ -62,7 +62,8 @@ inline constexpr const char* kBinaryHelp =
     "stdin is stored byte for byte; by default a byte-order mark is removed, and UTF-16 is converted to UTF-8";
 
 inline constexpr const char* kPositionHelp =
-    "an offset, earliest, latest, -1h (an hour ago), or a time: 2026-12-20, 2026-12-20T10:00:00Z (UTC unless it says "
+    "an offset, earliest, latest, -1h (an hour ago), or a time: 21:00, 2026-12-20, 2026-12-20T10:00:00Z (UTC unless it "
+    "says "
     "otherwise), @seconds or @milliseconds since 1970";
 
 /// `position` gets the protocol's form.
@@ -91,7 +92,7 @@ void add_group_commands(CLI::App& app, CommandLine& line);
 void add_record_commands(CLI::App& app, CommandLine& line);
 /// Adds user, acl, quota, client, apply and dump (access_flags.cc).
 void add_access_commands(CLI::App& app, CommandLine& line);
-/// Adds status, top, check, log-level, support-bundle, scrub, node and transaction (cluster_flags.cc).
+/// Adds status, top, check, log-level, support-bundle, scrub, node, transaction and profile (cluster_flags.cc).
 void add_cluster_commands(CLI::App& app, CommandLine& line);
 /// Adds the commands inspect and export (data_flags.cc).
 void add_offline_commands(CLI::App& app, CommandLine& line);

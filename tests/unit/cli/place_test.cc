@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cstdint>
+
 namespace walrus::cli {
 namespace {
 
@@ -36,6 +38,16 @@ TEST(Place, ADateIsInUtcUnlessItSaysOtherwise) {
   EXPECT_EQ(place("@2026-12-20T10:00:00+01:00"), "@1797757200000");
   EXPECT_EQ(place("@2026-12-20t10:00:00-0530"), "@1797780600000");
   EXPECT_EQ(place("@2024-02-29T23:59:59,999+00"), "@1709251199999");
+}
+
+TEST(Place, ATimeOfDayIsTheLastThatHasPassed) {
+  constexpr std::uint64_t kTen = 1797760800000;  // 2026-12-20T10:00:00Z
+  constexpr std::uint64_t kHour = 3'600'000;
+  EXPECT_EQ(latest_time_of_day("10:00", kTen), kTen);
+  EXPECT_EQ(latest_time_of_day("21:00", kTen), kTen - 13 * kHour);
+  EXPECT_EQ(latest_time_of_day("@9:00", kTen), kTen - kHour);
+  EXPECT_EQ(latest_time_of_day("00:00:01+01:00", kTen), kTen - 11 * kHour + 1'000);
+  for (const char* text : {"9:00", "24:00", "10:60", "10", ""}) EXPECT_FALSE(latest_time_of_day(text, kTen)) << text;
 }
 
 TEST(Place, WhatCouldBeSomethingElseIsRefusedWithWhatToWrite) {
