@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "base/standard_streams.h"
+#include "cli/api.h"
 #include "cli/console.h"
 #include "cli/json_lines.h"
 #include "cli/line_reader.h"
@@ -41,6 +42,10 @@ constexpr std::string_view kEndsWithCr =
     "ends with \\r, which stays in the value, so that no value is empty or null; tr -d '\\r' removes it";
 constexpr std::string_view kLacksKey =
     "is stored without a key in a compacted topic, so compaction never removes it; see --key-separator and --key";
+
+bool is_parsed_stderr(const ProduceOptions& options) {
+  return options.style == Progress::Style::kJson && ::isatty(STDERR_FILENO) != 1;
+}
 
 /// send() must never block, or an interrupt would go unnoticed. So the buffer has room for all records in flight and
 /// one more.
@@ -149,12 +154,13 @@ class LineProducer {
     return true;
   }
 
-  /// Once for each cause. A script gets the warnings in the JSON summary, which must be all of stderr.
+  /// Once for each cause. A script gets the warnings in the JSON summary, which must be all of stderr,
+  /// unless --json seems to be mistaken for --format json.
   void warn(std::string_view cause) {
     const auto [warning, is_new] = warnings_.try_emplace(cause);
     if (!is_new) return;
     warning->second = fmt::format("line {} {}", input_.line_number(), cause);
-    if (options_.style == Progress::Style::kJson && ::isatty(STDERR_FILENO) != 1) return;
+    if (is_parsed_stderr(options_) && !(options_.has_json_flag && cause == kLooksLikeRecord)) return;
     progress_.clear();
     print_error(warning->second);
   }
@@ -298,8 +304,15 @@ nlohmann::ordered_json LineProducer::summary_json(const Tally::Counts& counts) c
 ExitStatus run_produce(client::Options connection, const ProduceOptions& options) {
   client::Connection admin(connection);
   if (options.register_topic) {
+    const bool tells = options.style != Progress::Style::kQuiet && !is_parsed_stderr(options);
+    const auto before =
+        tells && client::check_topic(options.topic) ? ask(admin, "DESCRIBE " + options.topic) : std::string();
     const auto registered = admin.register_topic(options.topic);
     if (!registered) return report(registered.error(), RequestKind::kOther, options.topic);
+    if (!before && is_not_found(before.error())) {
+      print_error(printable(
+          fmt::format("created the topic {}, which did not exist; --no-create prevents that", options.topic)));
+    }
   }
   auto description = description_of(admin, options.topic);
   const auto deadline = std::chrono::steady_clock::now() + connection.reply_timeout;

@@ -20,9 +20,9 @@ struct DecodedRecord {
 struct RecordFilter {
   std::optional<std::string> key{};
   std::vector<std::string> headers{};  ///< "NAME" or "NAME=VALUE"; a record needs all
-  std::string text{};
+  std::vector<std::string> texts{};    ///< the spellings of one text; a record needs any
 
-  bool accepts_all() const { return !key && headers.empty() && text.empty(); }
+  bool accepts_all() const { return !key && headers.empty() && texts.empty(); }
 
   bool accepts(const client::Record& record, const DecodedRecord& decoded = {}) const {
     if (key && record.key != *key && decoded.key != *key && decoded.key != '"' + *key + '"') return false;
@@ -34,9 +34,14 @@ struct RecordFilter {
       });
     };
     if (!std::ranges::all_of(headers, has_header)) return false;
-    return record.value.contains(text) || record.key.value_or("").contains(text) ||
-           decoded.value.value_or("").contains(text) || decoded.key.value_or("").contains(text) ||
-           std::ranges::any_of(record.headers, [this](const auto& header) { return header.second.contains(text); });
+    const auto occurs = [&](std::string_view text) {
+      return record.value.contains(text) || record.key.value_or("").contains(text) ||
+             (decoded.value && decoded.value->contains(text)) || (decoded.key && decoded.key->contains(text)) ||
+             std::ranges::any_of(record.headers, [text](const auto& header) {
+               return header.first.contains(text) || header.second.contains(text);
+             });
+    };
+    return texts.empty() || std::ranges::any_of(texts, occurs);
   }
 };
 

@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "cli/command_line.h"
 #include "cli/flag_helpers.h"
+#include "record_json/spellings.h"
 
 namespace walrus::cli {
 namespace {
@@ -103,7 +104,10 @@ void add_filter_flags(CLI::App* command, RecordFilter& filter) {
   command->add_option_function<std::string>(
       "--key,-k", [&filter](const std::string& key) { filter.key = key; }, "only records with this key");
   add_repeated(command, "--header,-H", filter.headers, "only records with this header: NAME or NAME=VALUE");
-  command->add_option("--contains", filter.text, "only records with this text in their key, value or headers")
+  command
+      ->add_option_function<std::string>(
+          "--contains", [&filter](const std::string& text) { filter.texts = record_json::spellings_of(text); },
+          "only records with this text in their key, value or headers")
       ->check(reject_empty);
 }
 
@@ -112,6 +116,7 @@ void add_produce(CLI::App& app, CommandLine& line) {
   auto* produce = app.add_subcommand("produce", "write every line of stdin as a record");
   produce->callback([&line, produce] {
     line.produce.has_format = produce->count("--format") > 0;
+    line.produce.has_json_flag = produce->count("--json") > 0;
     line.command = Command::kProduce;
     line.produce.topic = line.topic;
     if (line.produce.json && (line.produce.nulls || !line.produce.key_separator.empty())) {
@@ -189,8 +194,17 @@ void add_redrive(CLI::App& app, CommandLine& line) {
   redrive->add_flag("--skip-without-origin", options.skips_without_origin, "or pass over those")
       ->excludes(to)
       ->excludes(fallback);
-  add_position(redrive, "--from", options.from, "only records from here on");
-  add_position(redrive, "--until", options.until, "only records before this");
+  auto* from = add_position(redrive, "--from", options.from, "only records from here on");
+  auto* until = add_position(redrive, "--until", options.until, "only records before this");
+  const auto take_offsets = [&options](const std::string& text) {
+    options.offsets = parse_offset_ranges(text);
+    if (options.offsets.empty()) throw CLI::ValidationError("--offsets", "write them as in 0:3,0:7-9,1:4");
+  };
+  redrive
+      ->add_option_function<std::string>("--offsets", take_offsets,
+                                         "only these records, as PARTITION:OFFSET: 0:3,0:7-9,1:4")
+      ->excludes(from)
+      ->excludes(until);
   add_filter_flags(redrive, options.filter);
   redrive->add_flag("--dry-run", options.dry_run, "only count them");
   redrive->add_flag("--yes,-y", options.yes, "do not ask at a terminal");

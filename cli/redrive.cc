@@ -3,10 +3,12 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <utility>
 #include <vector>
@@ -42,12 +44,14 @@ constexpr OriginHeaders kOrigins[] = {{"__dlq.errors.", "topic", "partition"},  
                                       {"kafka_dlt-", "original-topic", "original-partition"}};  // Spring
 
 constexpr std::size_t kMaxMissingTopics = 10'000;
+constexpr std::size_t kMaxRangesInCommand = 1'000;
+constexpr std::uint64_t kLettersAtATime = 1'000;
 
 struct Letter {
   client::ProducerRecord record;  ///< without the headers of its origin
   std::string topic = {};
   std::optional<std::uint64_t> partition = {};
-  std::string place = {};  ///< where it lies, if it has no topic
+  OffsetRange place = {};  ///< where it lies
 };
 
 Letter letter_of(const client::Record& record) {
@@ -73,11 +77,23 @@ Letter letter_of(const client::Record& record) {
   return letter;
 }
 
+/// The name as one word for a shell.
+std::string topic_for_shell(const std::string& name) {
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 || std::string_view("._-#").contains(static_cast<char>(c));
+  };
+  if (std::ranges::all_of(name, is_plain) && !name.starts_with('#')) return name;
+  std::string quoted = "'";
+  for (const char c : name) quoted += c == '\'' ? std::string(R"('\'')") : std::string(1, c);
+  return quoted + "'";
+}
+
 class Redrive {
  public:
   Redrive(const client::Options& connection, const RedriveOptions& options)
       : options_(options),
-        uses_group_(options.filter.accepts_all() && options.from.empty() && options.until.empty()),
+        uses_group_(options.filter.accepts_all() && options.from.empty() && options.until.empty() &&
+                    options.offsets.empty()),
         connection_(connection),
         producer_(producer_options_for(connection)) {}
 
@@ -91,15 +107,32 @@ class Redrive {
       if (!range) return std::unexpected(range.error());
       ranges_.push_back(*range);
     }
-    return for_each_letter(
-        [this](const Letter& letter) {
-          if (!letter.topic.empty()) {
-            ++targets_[letter.topic].planned;
-          } else if (++without_origin_ == 1) {
-            first_without_origin_ = letter.place;
-          }
-        },
-        {});
+    if (auto chosen = keep_chosen_offsets(); !chosen) return chosen;
+    const auto count = [this](const Letter& letter) {
+      ++found_;
+      if (!letter.topic.empty()) {
+        ++targets_[letter.topic].planned;
+        return;
+      }
+      if (++without_origin_ == 1) first_without_origin_ = place_text(letter.place);
+      if (options_.skips_without_origin) skip(letter.place);
+    };
+    return for_each_letter(count, {});
+  }
+
+  /// Says which records the plan leaves out. It comes before the group moves past them.
+  void note_left_out() {
+    name_skipped();
+    std::uint64_t chosen = 0;
+    for (const OffsetRange& range : options_.offsets) chosen += range.end - range.first;
+    if (found_ < chosen && options_.filter.accepts_all()) {
+      print_error(fmt::format("offsets of --offsets that have no record: {}", with_commas(chosen - found_)));
+    }
+    if (found_ == 0 && has_earlier_runs_ && !(options_.fallback.empty() && options_.to.empty())) {
+      print_error(
+          "records that earlier runs have sent or skipped are left out. A run that skips some prints the command that "
+          "sends them, with --offsets");
+    }
   }
 
   client::Result<void> send() {
@@ -146,9 +179,48 @@ class Redrive {
   };
   using AfterPage = std::function<client::Result<void>(const Range& range, std::uint64_t next)>;
 
-  static std::string place_of(const Range& range, const client::Record& record) {
+  static std::uint32_t index_of(const Range& range) {
     const auto split = split_partition_name(range.partition);
-    return fmt::format("offset {} of partition {}", record.offset, split ? split->index : 0);
+    return split ? split->index : 0;
+  }
+
+  static std::string place_text(const OffsetRange& place) {
+    return fmt::format("offset {} of partition {}", place.first, place.partition);
+  }
+
+  void skip(const OffsetRange& place) {
+    if (!skipped_.empty() && skipped_.back().partition == place.partition && skipped_.back().end == place.first) {
+      skipped_.back().end = place.end;
+      return;
+    }
+    if (skipped_.size() == kMaxRangesInCommand) name_skipped();
+    skipped_.push_back(place);
+  }
+
+  void name_skipped() {
+    std::string list;
+    for (const auto& [first, end, partition] : std::exchange(skipped_, {})) {
+      list += fmt::format("{}{}:{}", list.empty() ? "" : ",", partition, first);
+      if (end - first > 1) list += fmt::format("-{}", end - 1);
+    }
+    if (list.empty()) return;
+    print_error(printable(
+        fmt::format("to send the skipped records later: walrus-cli redrive {} --offsets {} --fallback-to TOPIC",
+                    topic_for_shell(options_.topic), list)));
+  }
+
+  client::Result<void> keep_chosen_offsets() {
+    if (options_.offsets.empty()) return {};
+    const std::vector<Range> whole = std::exchange(ranges_, {});
+    for (const auto& [first, end, partition] : options_.offsets) {
+      const auto range = std::ranges::find(whole, partition, index_of);
+      if (range == whole.end()) {
+        return client::invalid_request(
+            fmt::format("--offsets names partition {}, which is not in {}", partition, options_.topic));
+      }
+      ranges_.push_back({range->partition, std::max(first, range->first), std::min(end, range->end)});
+    }
+    return {};
   }
 
   static std::uint32_t partition_for(const Letter& letter, std::uint32_t count) {
@@ -170,6 +242,7 @@ class Redrive {
     if (!groups) return std::unexpected(groups.error());
     for (const OrderedJson& group : *groups) {
       if (group.at("group") == kRedriveGroup) {
+        has_earlier_runs_ = true;
         range.first = std::max(range.first, group.at("offset").get<std::uint64_t>());
       }
     }
@@ -202,17 +275,15 @@ class Redrive {
         options_.to.empty() && client::check_topic(letter.topic) && !is_source(letter.topic) && may_exist(letter.topic);
     const std::string to = !options_.to.empty() ? options_.to : has_origin ? letter.topic : options_.fallback;
     if (std::exchange(letter.topic, to) != to) letter.partition.reset();
-    if (to.empty()) {
-      letter.place = place_of(range, record);
-      return letter;
-    }
+    letter.place = {record.offset, record.offset + 1, index_of(range)};
+    if (to.empty()) return letter;
     if (is_source(to)) return client::invalid_request(fmt::format("the records would go to {} itself", to));
     if (const auto valid = client::check_topic(to); !valid) return std::unexpected(valid.error());
     if (Target& target = targets_[letter.topic]; target.partitions == 0) {
       auto described = ask(connection_, "DESCRIBE " + letter.topic);
       if (!described) {
         described.error().text +=
-            printable(fmt::format(" ({}, to which {} would go)", letter.topic, place_of(range, record)));
+            printable(fmt::format(" ({}, to which {} would go)", letter.topic, place_text(letter.place)));
       }
       if (!described) return std::unexpected(described.error());
       target.partitions = client::partitions_in(*described);
@@ -223,8 +294,8 @@ class Redrive {
   client::Result<void> for_each_letter(const std::function<void(const Letter&)>& take, const AfterPage& after_page) {
     for (const Range& range : ranges_) {
       for (std::uint64_t next = range.first; next < range.end;) {
-        const auto page =
-            client::records_of(connection_.call(fmt::format("FETCH {} {} max=1000 gaps=1", range.partition, next)));
+        const auto page = client::records_of(connection_.call(fmt::format(
+            "FETCH {} {} max={} gaps=1", range.partition, next, std::min(range.end - next, kLettersAtATime))));
         if (!page) return std::unexpected(page.error());
         for (const client::Record& record : *page) {
           if (record.offset >= range.end || !options_.filter.accepts(record)) continue;
@@ -246,7 +317,10 @@ class Redrive {
   client::Producer producer_;
   std::vector<Range> ranges_;
   std::map<std::string, Target> targets_;
-  std::set<std::string> missing_;  ///< origins that do not exist
+  std::set<std::string> missing_;     ///< origins that do not exist
+  std::vector<OffsetRange> skipped_;  ///< not yet named
+  bool has_earlier_runs_ = false;
+  std::uint64_t found_ = 0;
   std::uint64_t without_origin_ = 0;
   std::string first_without_origin_;
 };
@@ -260,6 +334,31 @@ std::string counts_text(const OrderedJson& counts, std::string_view verb) {
 }
 
 }  // namespace
+
+std::vector<OffsetRange> parse_offset_ranges(std::string_view text) {
+  std::vector<OffsetRange> listed;
+  for (const auto part : std::views::split(text, ',')) {
+    const std::string_view item(part.begin(), part.end());
+    if (!item.contains(':')) return {};
+    const std::string_view offsets = item.substr(item.find(':') + 1);
+    const auto partition = protocol::parse_number(item.substr(0, item.find(':')));
+    const auto first = protocol::parse_number(offsets.substr(0, offsets.find('-')));
+    const auto last = offsets.contains('-') ? protocol::parse_number(offsets.substr(offsets.find('-') + 1)) : first;
+    if (!partition || !first || !last || *partition >= limits::kMaxPartitions || *last < *first || *last >= INT64_MAX) {
+      return {};
+    }
+    listed.push_back({*first, *last + 1, static_cast<std::uint32_t>(*partition)});
+  }
+  std::ranges::sort(listed, {}, [](const OffsetRange& range) { return std::pair(range.partition, range.first); });
+  std::vector<OffsetRange> apart;
+  for (const OffsetRange& range : listed) {
+    if (apart.empty() || apart.back().partition != range.partition || apart.back().end < range.first) {
+      apart.push_back(range);
+    }
+    apart.back().end = std::max(apart.back().end, range.end);
+  }
+  return apart;
+}
 
 ExitStatus run_redrive(client::Options connection, const RedriveOptions& options) {
   connection.max_frame_bytes = limits::kMaxSkippedFrameBytes;
@@ -276,6 +375,7 @@ ExitStatus run_redrive(client::Options connection, const RedriveOptions& options
   } else if (redrive.without_origin() > 0) {
     print_error("skipping the " + redrive.without_origin_text());
   }
+  redrive.note_left_out();
   if (!options.dry_run && !planned.empty() && !options.yes && is_interactive()) {
     print_stderr("{}Every group of those topics will read them.\n", counts_text(planned, "to send"));
     if (!agrees_to(redrive.connection(), "Go on")) return report(ExitStatus::kRefused, "nothing was sent");

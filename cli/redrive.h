@@ -5,9 +5,12 @@
 #pragma once
 
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "cli/exit_status.h"
 #include "cli/record_filter.h"
+#include "cli/record_output.h"
 #include "walrus/client/connection.h"
 
 namespace walrus::cli {
@@ -21,11 +24,15 @@ struct RedriveOptions {
   bool skips_without_origin = false;
   std::string from{};
   std::string until{};
+  std::vector<OffsetRange> offsets{};  ///< sorted and apart; empty: all
   RecordFilter filter{};
   bool dry_run = false;
   bool yes = false;
   bool json = false;
 };
+
+/// Reads "0:3,0:7-9,1:4". Empty if the text is no such list.
+std::vector<OffsetRange> parse_offset_ranges(std::string_view text);
 
 ExitStatus run_redrive(client::Options connection, const RedriveOptions& options);
 

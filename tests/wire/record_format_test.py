@@ -139,7 +139,12 @@ class Copies(RecordCase):
             self.cli(self.one, "produce", topic, "--format", "json", stdin=given)
             self.assertEqual({each[0]: partition for partition in range(count) for each in self.read(topic, partition)},
                              {key: java_partition(key, count) for key in keys})
-        warning, = json.loads(self.try_cli(self.one, "produce", "from", "--json", stdin=lines).stderr)["warnings"]
+        warning, = json.loads(self.try_cli(self.one, "produce", "from", "--summary-json", stdin=lines).stderr)["warnings"]
+        said, summary = self.try_cli(self.one, "produce", "from", "--json", stdin='{"key":"a","value":"x"}\n').stderr.splitlines()
+        self.assertEqual((said, json.loads(summary)["warnings"]), ("walrus-cli: " + warning, [warning]))
+        self.assertEqual(json.loads(self.try_cli(self.one, "produce", "fresh", "--json", stdin="v\n").stderr)["records"], 1)
+        self.assertIn("created the topic form,", self.try_cli(self.one, "produce", "form", stdin="v\n").stderr)
+        self.assertNotIn("created", self.try_cli(self.one, "produce", "form", stdin="v\n").stderr)
         self.assertIn("--format json", warning)
         self.assertIn(warning, self.try_cli(self.one, "produce", "from", stdin=lines).stderr)
         self.assertEqual(self.try_cli(self.one, "produce", "from", "--format", "text", "-q", stdin=lines).stderr, "")
@@ -276,6 +281,13 @@ class Searches(RecordCase):
         self.assertIn("are for --format text", self.refusal("tail", "t", "--format", "JSON", "-K", ":"))
         self.cli(self.one, "produce", "t", "--key", "[a,b]", "--header", "[h]=[1,2]", stdin="-x\n")
         self.assertEqual(self.lines("tail", "t", "--key", "[a,b]", "--header", "[h]=[1,2]", "--contains=-x", "-K", "[]"), ["[a,b][]-x"])
+        names = ['"Müller"', r'"M\u00fcller"', r'"M\u00FCller"']
+        self.cli(self.one, "produce", "t", "-p", "0", stdin="\n".join([*names, '"Muller"']))
+        self.assertEqual(self.lines("tail", "t", "--contains", "Müller"), names)
+        self.assertIn("v1.2499", self.lines("tail", "t", "--from", at(2499)[11:19]))
+        self.assertEqual(self.lines("tail", "t", "-p", "1", "--from", at(2499)[11:], "--contains", "v1."), ["v1.2499"])
+        self.assertIn("-90m for that long ago", self.refusal("tail", "t", "--from", "90m"))
+        self.assertRegex(self.refusal("tail", "t", "--from", str(NOW)), rf"partition 0 ends at 250\d; for a time, write --from @{NOW}")
 
 
 class DeadLetters(RecordCase):
@@ -320,6 +332,19 @@ class DeadLetters(RecordCase):
         self.assertEqual((skipped.returncode, skipped.stdout), (0, "records sent to mail: 1\n"))
         self.assertIn("offset 1 of partition 1", skipped.stderr)
         self.assertEqual(self.redrive(), {})
+        self.assertIn("--offsets", self.try_cli(self.one, "redrive", "dead", "--fallback-to", "other").stderr)
+        self.write("dead", [record(b"l1"), record(b"l2"), record(b"sent", None, [("__dlq.errors.topic", b"mail")]), record(b"l3")], 1)
+        self.write("dead", [record(b"l0")])
+        command = self.try_cli(self.one, "redrive", "dead", "--skip-without-origin").stderr.split("later: walrus-cli ")[1]
+        self.assertEqual(command, "redrive dead --offsets 0:4,1:3-4,1:6 --fallback-to TOPIC\n")
+        self.create(1, "later")
+        self.assertEqual(self.lines(*command.replace("TOPIC", "later").split()), ["records sent to later: 4"])
+        self.assertEqual([each[1] for each in self.read("later")], [b"l0", b"l1", b"l2", b"l3"])
+        tried = self.try_cli(self.one, "redrive", "dead", "--offsets", "1:6-8,1:5-6", "--to", "later", "--dry-run")
+        self.assertEqual(tried.stdout, "records to send to later: 2\n")
+        self.assertIn("have no record: 2", tried.stderr)
+        for offsets, message in ("3", "as in 0:3"), ("0:2-1", "as in 0:3"), ("0:1,", "as in 0:3"), ("2:0", "names partition 2"):
+            self.assertIn(message, self.refusal("redrive", "dead", "--offsets", offsets))
 
         orphan = record(b"orphan", None, [("__dlq.errors.topic", b"gone")])
         for choice, sent in (["--fallback-to", "other"], {"mail": 1, "other": 1}), (["--skip-without-origin"], {"mail": 1}):

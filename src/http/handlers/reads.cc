@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "base/limits.h"
-#include "base/text_encoding.h"
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
 #include "http/record_json.h"
@@ -19,6 +18,7 @@
 #include "metadata/state/transactions/transactions.h"
 #include "protocol/read_requests.h"
 #include "protocol/words.h"
+#include "record_json/spellings.h"
 
 namespace walrus::http {
 namespace {
@@ -33,27 +33,6 @@ bool contains_text(std::string_view bytes, std::string_view text) {
   return ::memmem(bytes.data(), bytes.size(), text.data(), text.size()) != nullptr;
 }
 
-/// The text, and its forms in JSON that escapes all but ASCII, as Python's does by default.
-std::vector<std::string> spellings_of(const std::string& text) {
-  if (text.empty()) return {};
-  const auto is_ascii = [](char byte) { return static_cast<unsigned char>(byte) < 0x80; };
-  if (std::ranges::all_of(text, is_ascii) || !is_utf8(text)) return {text};
-  std::string lower;
-  std::string upper;
-  for (auto at = text.begin(); at != text.end();) {
-    const auto run = std::find_if_not(at, text.end(), is_ascii);
-    const auto end = std::find_if(run, text.end(), is_ascii);
-    const std::string quoted = Json(std::string(run, end)).dump(-1, ' ', true);
-    const std::string escapes = quoted.substr(1, quoted.size() - 2);
-    std::string in_capitals = upper_case(escapes);
-    std::ranges::replace(in_capitals, 'U', 'u');
-    lower.append(at, run).append(escapes);
-    upper.append(at, run).append(in_capitals);
-    at = end;
-  }
-  return {text, lower, upper};
-}
-
 struct ReadOptions {
   std::size_t max = 0;
   std::size_t bytes = 0;
@@ -66,7 +45,7 @@ struct ReadOptions {
   static Result<ReadOptions> of(const Parameters& parameters) {
     ReadOptions options{.key = parameters.text("key"),
                         .headers = parameters.all("header"),
-                        .texts = spellings_of(parameters.text("contains").value_or(""))};
+                        .texts = record_json::spellings_of(parameters.text("contains").value_or(""))};
     WALRUS_ASSIGN(options.max, parameters.number("max", 1, limits::kMaxHttpRecords, kPageRecords));
     WALRUS_ASSIGN(options.bytes, parameters.number("bytes", 1, limits::kMaxReadBytes, limits::kReadBytes));
     WALRUS_ASSIGN(options.preview,
