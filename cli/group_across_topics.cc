@@ -15,7 +15,6 @@
 #include "cli/one_off.h"
 #include "cli/progress.h"
 #include "cli/table.h"
-#include "client/answer.h"
 
 namespace walrus::cli {
 namespace {
@@ -109,11 +108,29 @@ std::string shifted_offsets(const OrderedJson& group, std::int64_t shift) {
   return offsets;
 }
 
+/// Of the group's JSON in one topic. For a partition without an offset, that JSON has the partition's start.
+bool has_offset_in(const OrderedJson& group, const OrderedJson& partition) {
+  return !group.is_null() && std::ranges::any_of(group.at("partitions"), [&](const OrderedJson& one) {
+    return one.at("partition") == partition && one.value("has_offset", true);
+  });
+}
+
+/// Why the group cannot be shifted in the topic; empty if it can. Where a consumer without an offset begins is up to
+/// its auto.offset.reset.
+std::string shift_refusal(const GroupTopics::value_type& topic, const GroupCommandOptions& options) {
+  const auto& [name, group] = topic;
+  if (group.is_null()) return fmt::format("the group has no offsets in {} to shift. Give it some with --to", name);
+  for (const OrderedJson& one : group.at("partitions")) {
+    if (one.value("has_offset", true) || (options.partition && one.at("partition") != *options.partition)) continue;
+    return fmt::format("the group has no offset in partition {} of {} to shift. Give it one with --to{}",
+                       cell_of(one, "partition"), name,
+                       options.partition ? "" : ", or shift another one with --partition");
+  }
+  return {};
+}
+
 client::Result<OrderedJson> reset_in_topic(client::Connection& connection, const GroupCommandOptions& options,
                                            const GroupTopics::value_type& topic, bool dry_run) {
-  if (options.shift && topic.second.is_null()) {
-    return client::invalid_request(fmt::format("the group has no offsets in {} to shift", topic.first));
-  }
   OrderedJson parameters = kind_parameter(options);
   parameters["to"] = options.shift ? shifted_offsets(topic.second, *options.shift) : options.position;
   parameters["dry_run"] = dry_run;
@@ -124,7 +141,12 @@ client::Result<OrderedJson> reset_in_topic(client::Connection& connection, const
     parameters["despite_members"] = true;  // only now, since a node of an earlier version refuses the parameter
     if (auto planned = call_api(connection, "POST", path, parameters)) moved = std::move(planned);
   }
-  if (moved) (*moved)["topic"] = topic.first;
+  if (!moved) return moved;
+  (*moved)["topic"] = topic.first;
+  if (!topic.second.is_null()) moved->erase("creates");  // the node has looked only at the chosen partition
+  for (OrderedJson& one : moved->at("partitions")) {
+    if (!has_offset_in(topic.second, one.at("partition"))) one["has_offset"] = false;
+  }
   return moved;
 }
 
@@ -134,6 +156,7 @@ ExitStatus print_resets(const OrderedJson& resets, const GroupCommandOptions& op
   std::uint64_t skipped = 0;
   std::string created;
   std::size_t cut_short = 0;
+  std::size_t first_offsets = 0;
   std::uint32_t members = 0;
   bool is_whole = true;
   for (const OrderedJson& reset : resets) {
@@ -145,11 +168,13 @@ ExitStatus print_resets(const OrderedJson& resets, const GroupCommandOptions& op
     }
     for (const OrderedJson& one : reset.at("partitions")) {
       is_whole = is_whole && !one.contains("problem");
+      const bool had_offset = one.value("has_offset", true);
+      if (!had_offset && !one.contains("problem")) ++first_offsets;
       if (options.shift && one.contains("to")) {
         cut_short += one.at("to").get<std::int64_t>() - one.at("from").get<std::int64_t>() != *options.shift ? 1U : 0U;
       }
       rows.push_back(
-          {cell_of(reset, "topic"), cell_of(one, "partition"), reset.contains("creates") ? "-" : cell_of(one, "from"),
+          {cell_of(reset, "topic"), cell_of(one, "partition"), had_offset ? cell_of(one, "from") : "-",
            one.contains("problem") ? "failed: " + cell_of(one.at("problem"), "detail") : cell_of(one, "to")});
     }
   }
@@ -159,8 +184,9 @@ ExitStatus print_resets(const OrderedJson& resets, const GroupCommandOptions& op
   if (cut_short > 0) {
     print_error(fmt::format("partitions in which the shift stops at the start or the end: {}", cut_short));
   }
+  if (first_offsets > 0) created += fmt::format("Partitions that get their first offset: {}.\n", first_offsets);
   const std::string effect =
-      again + skipped == 0 && is_whole
+      again + skipped + first_offsets == 0 && is_whole
           ? "No offset changes."
           : fmt::format("Records to be read again: {}. Records skipped: {}.", with_commas(again), with_commas(skipped));
   const ExitStatus printed =
@@ -175,6 +201,10 @@ ExitStatus reset_group(client::Connection& connection, const GroupTopics& topics
   const bool is_of_one_topic = options.partition || options.position.find_first_of("0123456789") == 0;
   if (is_of_one_topic && topics.size() > 1) {
     return report(ExitStatus::kUsage, "a partition or an offset belongs to one topic: choose it with --topic");
+  }
+  for (const auto& topic : topics) {
+    const std::string refusal = options.shift ? shift_refusal(topic, options) : "";
+    if (!refusal.empty()) return report(ExitStatus::kRefused, refusal);
   }
   OrderedJson resets;
   for (const bool dry_run : {true, false}) {
