@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <tuple>
+#include <unistd.h>
 #include <vector>
 
 #include "base/standard_streams.h"
@@ -38,9 +39,25 @@ ExitStatus describe(const std::string& json, const GroupCommandOptions& options)
   return report(ExitStatus::kRefused, no_such_group(options));
 }
 
+/// Every topic has GET's cursor. Its lag means nothing while it has not moved in any partition.
+std::string without_unused_shared_cursor(const std::string& json) {
+  const OrderedJson groups = OrderedJson::parse(json, nullptr, false);
+  if (!groups.is_array()) return json;
+  OrderedJson others = OrderedJson::array();
+  for (const OrderedJson& group : groups) {
+    if (cell_of(group, "group") != "_shared") {
+      others.push_back(group);
+    } else if (cell_of(group, "offset") != "0") {
+      return json;
+    }
+  }
+  return json_line(others);
+}
+
 ExitStatus show(const std::string& json, const GroupCommandOptions& options) {
   if (!options.group.empty()) return describe(json, options);
-  return print_text(options.json ? json + "\n" : group_table(json));
+  if (options.json) return print_text(json + "\n");
+  return print_text(group_table(::isatty(STDOUT_FILENO) == 1 ? without_unused_shared_cursor(json) : json));
 }
 
 struct Kinds {
