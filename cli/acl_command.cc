@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cctype>
 #include <iterator>
 #include <optional>
 
@@ -14,6 +15,7 @@
 #include "cli/listed_acls.h"
 #include "cli/one_off.h"
 #include "cli/table.h"
+#include "cli/user_command.h"
 #include "client/answer.h"
 #include "metadata/state/access/subject.h"
 #include "protocol/name_word.h"
@@ -79,10 +81,49 @@ std::vector<Change> acl_changes(Change::Kind kind, const ListedAcls& with, const
   return changes;
 }
 
+/// Quoted, unless a shell takes it as it is.
+std::string as_shell_word(std::string_view word) {
+  const auto is_plain = [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || std::string_view("._-,:/").contains(c);
+  };
+  if (std::ranges::all_of(word, is_plain)) return std::string(word);
+  std::string quoted = "'";
+  for (const char c : word) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return quoted + "'";
+}
+
+/// An ALLOW for `pay*` is stored, and matches only that very name. The node refuses such a DENY.
+void note_pattern(client::Connection& connection, const AclCommandOptions& options) {
+  if (options.deny || options.resource.size() < 2) return;
+  const std::string& name = options.resource[1];
+  std::string kind = lower_case(options.resource[0]);
+  const bool is_prefix = kind.ends_with('s');
+  if (is_prefix) kind.pop_back();
+  if (!name.contains('*') || (name == "*" && !is_prefix)) return;
+  if (kind == "topic" && ask(connection, "DESCRIBE " + name)) return;
+  const auto command = [&](std::string_view verb, std::string_view resource, std::string_view word) {
+    return fmt::format("walrus-cli acl {} {} {} {} {}{}", verb, as_shell_word(options.user),
+                       as_shell_word(options.operations), resource, as_shell_word(word),
+                       options.host.empty() ? "" : " --host " + options.host);
+  };
+  const std::string prefix = name.substr(0, name.find('*'));
+  std::string text = fmt::format("{} is not a pattern: this ACL matches only a name with a * in it.\n", name);
+  if (name == "*") {
+    text += "For all names: " + command("add", kind, "*");
+  } else if (prefix.size() + 1 == name.size()) {
+    text += fmt::format("For all that begin with {}: {}", prefix, command("add", kind + "s", prefix));
+  } else {
+    text += "An ACL is for one name, or for a prefix: " + command("add", kind + "s", "PREFIX");
+  }
+  print_error(printable(text + "\nTo remove this one: " + command("remove", options.resource[0], name)));
+}
+
 ExitStatus add_acls(client::Connection& connection, const AclCommandOptions& options, const std::string& request) {
   const std::optional<ListedAcls> before = acls_concerning(connection, options.user);
   if (const auto added = ask(connection, request); !added) return report(added.error(), RequestKind::kOther, {});
   const std::optional<ListedAcls> after = acls_concerning(connection, options.user);
+  note_unknown_user(connection, options.user);
+  note_pattern(connection, options);
   if (!before || !after) return options.json ? print_json({{"changes", nullptr}}) : print_reply("OK");
   return print_changes(acl_changes(Change::Kind::kCreated, *after, *before), options.json, "the ACL exists already",
                        "OK");

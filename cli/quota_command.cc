@@ -13,6 +13,7 @@
 #include "cli/table.h"
 #include "cli/transformed.h"
 #include "cli/typed_settings.h"
+#include "cli/user_command.h"
 #include "protocol/words.h"
 
 namespace walrus::cli {
@@ -132,6 +133,10 @@ ExitStatus run_quota(client::Connection& connection, const QuotaOptions& options
   if (!before) return report(before.error(), RequestKind::kOther, {});
   if (const auto written = write_quota(connection, *quota); !written) {
     return report(written.error(), RequestKind::kOther, {});
+  }
+  const auto user = quota->entity.find("user");
+  if (options.action == QuotaOptions::Action::kSet && user != quota->entity.end() && user->second != kDefaultEntity) {
+    note_unknown_user(connection, user->second);
   }
   auto after = read_quotas(connection);
   if (!after) {

@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "cli/changes.h"
 #include "cli/console.h"
+#include "cli/listed_acls.h"
 #include "cli/one_off.h"
 #include "cli/password.h"
 #include "cli/table.h"
@@ -63,6 +64,19 @@ ExitStatus list_users(client::Connection& connection, bool as_json) {
 }
 
 }  // namespace
+
+void note_unknown_user(client::Connection& connection, const std::string& name) {
+  const std::string meant = typed_user(name);
+  // A colon or an equals sign marks a token's user or group, or a certificate's subject.
+  if (meant == "*" || meant == "ANONYMOUS" || meant.find_first_of(":=") != std::string::npos) return;
+  const auto listed = ask_json(connection, "USERS");
+  if (!listed || !listed->contains("users")) return;
+  for (const OrderedJson& user : listed->at("users")) {
+    if (cell_of(user, "user") == meant || cell_of(user, "user") == name) return;
+  }
+  print_error(fmt::format("`user list` has no user {}. Check the spelling, unless a certificate or token has that name",
+                          printable(meant)));
+}
 
 ExitStatus run_user(client::Connection& connection, const UserCommandOptions& options) {
   using Action = UserCommandOptions::Action;

@@ -20,4 +20,7 @@ struct UserCommandOptions {
 };
 ExitStatus run_user(client::Connection& connection, const UserCommandOptions& options);
 
+/// Says on stderr if no user has this name. Only a hint, since the users of certificates and tokens are in no list.
+void note_unknown_user(client::Connection& connection, const std::string& name);
+
 }  // namespace walrus::cli
