@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <iostream>
@@ -52,6 +53,22 @@ ExitStatus print_unknown_change(const TopicCommandOptions& options, const client
   return options.json ? print_json({{"changes", nullptr}}) : print_reply("OK");
 }
 
+/// `words` are those of the request. A default that exceeds the nodes is not worth a warning for each topic.
+void note_too_few_nodes(client::Connection& connection, std::string_view words) {
+  constexpr std::string_view kWord = " replicas=";
+  const std::size_t at = words.find(kWord);
+  if (at == std::string_view::npos) return;
+  words.remove_prefix(at + kWord.size());
+  const auto replicas = protocol::parse_number(protocol::take_word(words)).value_or(0);
+  const OrderedJson nodes = ask_json(connection, "NODES").value_or(OrderedJson());
+  if (!nodes.is_array()) return;
+  const auto count = std::count_if(nodes.begin(), nodes.end(),
+                                   [](const OrderedJson& node) { return cell_of(node, "state") != "removed"; });
+  if (std::cmp_less_equal(replicas, count)) return;
+  print_error(fmt::format("the topic has only {} of its {} replicas until more nodes join: each node holds at most one",
+                          count, replicas));
+}
+
 ExitStatus create(client::Connection& connection, const TopicCommandOptions& options, const std::string& words) {
   const auto before = read_topic_values(connection, options.topic);
   auto reply = ask(connection, (options.if_not_exists ? "REGISTER " : "CREATE ") + options.topic + words);
@@ -61,6 +78,7 @@ ExitStatus create(client::Connection& connection, const TopicCommandOptions& opt
   if (before && *before) {
     return print_changes({}, options.json, fmt::format("the topic {} exists already", options.topic), "OK");
   }
+  note_too_few_nodes(connection, words);
   if (!is_kafka_topic_name(options.topic)) {
     print_error(
         "Kafka's clients cannot see this topic: their names have only letters, digits, dots, underscores and dashes, "
@@ -87,6 +105,7 @@ ExitStatus alter(client::Connection& connection, const TopicCommandOptions& opti
   if (const auto reply = ask(connection, request); !reply) {
     return report(reply.error(), RequestKind::kOther, options.topic);
   }
+  if (!of_cluster) note_too_few_nodes(connection, words);
   const auto after = before ? read() : before;
   if (!after) return print_unknown_change(options, after.error());
   return print_change(change_between(of_cluster ? "the cluster" : "topic " + options.topic, *before, *after),
@@ -176,14 +195,14 @@ ExitStatus restore(client::Connection& connection, const TopicCommandOptions& op
   return print_restored(*reply, options);
 }
 
-ExitStatus recover(client::Connection& connection, const std::string& partition) {
+ExitStatus recover(client::Connection& connection, const std::string& partition, bool as_json) {
   const auto reply = ask(connection, fmt::format("RECOVER {} lose-data", partition));
   if (!reply) return report(reply.error(), RequestKind::kOther, partition);
   if (const std::uint32_t count = count_partitions(connection, partition).value_or(1); count > 1) {
     std::cerr << fmt::format("Only partition 0 of {} was recovered. The others are named {}#1 and so on.\n", count,
                              partition);
   }
-  return print_reply("OK");
+  return as_json ? print_json({{"recovered", partition}}) : print_reply("OK");
 }
 
 }  // namespace
@@ -211,7 +230,7 @@ ExitStatus run_topic(client::Connection& connection, const TopicCommandOptions& 
     case Action::kRestore:
       return restore(connection, options);
     case Action::kRecover:
-      return recover(connection, options.topic);
+      return recover(connection, options.topic, options.json);
     case Action::kDelete:
       return remove(connection, options);
   }

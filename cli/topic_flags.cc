@@ -122,7 +122,7 @@ void add_topic_commands(CLI::App& app, CommandLine& line) {
   const auto add = [&](TopicAction action, const char* name, const char* description) {
     auto* sub = add_command(*topic, options.action, action, name, description);
     if (action != TopicAction::kList) add_word(sub, "topic", options.topic, "the topic's name");
-    if (action != TopicAction::kRecover) add_json_flag(sub, options.json);
+    add_json_flag(sub, options.json);
     return sub;
   };
   add(TopicAction::kList, "list", "print every topic with its size");

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <unistd.h>
 #include <vector>
 
 #include "base/standard_streams.h"
@@ -52,7 +53,8 @@ ExitStatus trim_segments(client::Connection& connection, const TopicCommandOptio
     changes.push_back(
         {.subject = "partition " + options.topic, .values = {{"start", cell_of(before, "start_offset"), *start}}});
   }
-  return print_changes(changes, options.json, "no whole segment lies before that position", *start);
+  const std::string for_scripts = ::isatty(STDOUT_FILENO) == 1 ? "" : *start;
+  return print_changes(changes, options.json, "no whole segment lies before that position", for_scripts);
 }
 
 /// Adds the preview of one partition to that of its topic.
