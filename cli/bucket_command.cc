@@ -5,15 +5,36 @@
 
 #include "backup/format/check.h"
 #include "backup/format/choice.h"
+#include "cli/api.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/table.h"
 #include "object_store/parallel_bucket.h"
+#include "protocol/words.h"
 
 namespace walrus::cli {
 namespace {
 
-io::Flow<Result<ExitStatus>> print_checkpoints(object_store::Bucket& bucket) {
+/// `rows` begin with the table's heading.
+ExitStatus print_checkpoint_json(const std::vector<TableRow>& rows, std::string_view notes) {
+  OrderedJson json{{"checkpoints", OrderedJson::array()}, {"notes", OrderedJson::array()}};
+  for (std::size_t i = 1; i < rows.size(); ++i) {
+    json["checkpoints"].push_back({{"timeline", rows[i][0]}, {"checkpoint", rows[i][1]}, {"state", rows[i][2]}});
+  }
+  while (!notes.empty()) json["notes"].push_back(protocol::take_until(notes, '\n'));
+  return print_json(json);
+}
+
+ExitStatus print_check_json(const backup::CheckReport& report) {
+  return print_json({{"checkpoints", report.checkpoints},
+                     {"objects", report.objects},
+                     {"bytes_read", report.bytes_read},
+                     {"unneeded", report.unneeded},
+                     {"unknown", report.unknown},
+                     {"faults", report.faults}});
+}
+
+io::Flow<Result<ExitStatus>> print_checkpoints(object_store::Bucket& bucket, bool as_json) {
   WALRUS_CO_ASSIGN(const backup::Catalog catalog, co_await backup::read_histories(bucket));
   std::vector<TableRow> rows{{"TIMELINE", "CHECKPOINT", "STATE"}};
   std::string notes;
@@ -36,10 +57,10 @@ io::Flow<Result<ExitStatus>> print_checkpoints(object_store::Bucket& bucket) {
       notes += fmt::format("{} is still needed by {}.\n", name, hold.substr(hold.rfind('/') + 1));
     }
   }
-  co_return print_text(table_text(rows) + printable(notes));
+  co_return as_json ? print_checkpoint_json(rows, notes) : print_text(table_text(rows) + printable(notes));
 }
 
-io::Flow<Result<ExitStatus>> print_check(object_store::Bucket& bucket, backup::CheckOptions options) {
+io::Flow<Result<ExitStatus>> print_check(object_store::Bucket& bucket, backup::CheckOptions options, bool as_json) {
   WALRUS_CO_ASSIGN(const backup::CheckReport report, co_await backup::check_bucket(bucket, options));
   std::string text = fmt::format("{} checkpoints need {} objects; {} bytes of records were read.\n", report.checkpoints,
                                  report.objects, report.bytes_read);
@@ -49,21 +70,34 @@ io::Flow<Result<ExitStatus>> print_check(object_store::Bucket& bucket, backup::C
   if (report.faults.empty()) {
     text += options.quick ? "No object is missing.\n" : "Each of these checkpoints can be restored.\n";
   }
-  const ExitStatus printed = print_text(printable(text));
+  const ExitStatus printed = as_json ? print_check_json(report) : print_text(printable(text));
   co_return report.faults.empty() ? printed : ExitStatus::kRefused;
 }
 
 }  // namespace
 
-ExitStatus run_bucket(BucketCommandOptions options) {
+ExitStatus run_bucket(client::Connection& connection, BucketCommandOptions options) {
+  if (options.bucket.location.empty()) {
+    const auto metrics = ask_json(connection, "METRICS");
+    if (!metrics) {
+      print_error("the cluster has not named its bucket; give s3://NAME/PREFIX or a directory");
+      return report(metrics.error(), RequestKind::kOther, {});
+    }
+    options.bucket.location = metrics->value("backup", OrderedJson::object()).value("bucket", "");
+    if (options.bucket.location.empty()) {
+      return report(ExitStatus::kRefused, "the cluster has no bucket; give s3://NAME/PREFIX or a directory");
+    }
+    print_error(
+        printable(fmt::format("the cluster's bucket is {}; it is read from this machine", options.bucket.location)));
+  }
   const auto location = object_store::canonical_location(options.bucket.location);
   options.bucket.location = location.value_or("");
   const auto backend =
       location ? object_store::open_backend(options.bucket, object_store::Retries::kPatient) : fail(location.error());
   if (!backend) return report(ExitStatus::kUsage, backend.error().detail);
   object_store::ParallelBucket bucket(**backend);
-  const auto status =
-      bucket.run(options.check ? print_check(bucket, {options.newest_only, options.quick}) : print_checkpoints(bucket));
+  const auto status = bucket.run(options.check ? print_check(bucket, {options.newest_only, options.quick}, options.json)
+                                               : print_checkpoints(bucket, options.json));
   return status ? *status : report(ExitStatus::kUnreachable, "the bucket cannot be read: " + status.error().detail);
 }
 
@@ -72,6 +106,9 @@ ExitStatus run_checkpoint(client::Connection& connection, const BucketCommandOpt
   const auto reply = ask(connection, fmt::format("CHECKPOINT wait={}", wait.count()), wait);
   if (!reply) return report(reply.error(), RequestKind::kOther, {});
   const std::size_t blank = reply->find(' ');
+  if (options.json) {
+    return print_json({{"timeline", reply->substr(0, blank)}, {"checkpoint", reply->substr(blank + 1)}});
+  }
   return print_text(fmt::format("The checkpoint is complete: timeline {}, recovery point {}\n", reply->substr(0, blank),
                                 reply->substr(blank + 1)));
 }

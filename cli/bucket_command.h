@@ -1,4 +1,4 @@
-// walrus-cli bucket list|check: read a bucket directly. They need no cluster and change nothing.
+// walrus-cli bucket list|check: read a bucket directly. They change nothing, and with a location need no cluster.
 // walrus-cli bucket checkpoint: asks the cluster. Main thread.
 #pragma once
 
@@ -16,10 +16,11 @@ struct BucketCommandOptions {
   bool check = false;
   bool newest_only = false;
   bool quick = false;
+  bool json = false;
   std::uint32_t wait_seconds = protocol::CheckpointWait().ms / 1'000;
 };
 
-ExitStatus run_bucket(BucketCommandOptions options);
+ExitStatus run_bucket(client::Connection& connection, BucketCommandOptions options);
 ExitStatus run_checkpoint(client::Connection& connection, const BucketCommandOptions& options);
 
 }  // namespace walrus::cli

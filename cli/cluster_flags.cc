@@ -17,8 +17,9 @@ void add_health_commands(CLI::App& app, CommandLine& line) {
   status->add_option("--wait", line.status.wait_seconds, "seconds to wait until the cluster is healthy")
       ->transform(with_unit(Unit::kSeconds))
       ->check(CLI::Range(0, 86400));
-  add(Command::kScrub, "scrub", "have every node check all its files now")
-      ->add_flag("--wait", line.scrub.wait, "wait until all have finished; exit with 1 if one finds damage");
+  auto* scrub = add(Command::kScrub, "scrub", "have every node check all its files now");
+  scrub->add_flag("--wait", line.scrub.wait, "wait until all have finished; exit with 1 if one finds damage");
+  add_json_flag(scrub, line.scrub.json);
   auto* top = add(Command::kTop, "top", "show health, rates, nodes, busy topics and lagging groups live; q quits");
   top->add_flag("--once", line.top.once, "print one frame, as when stdout is not a terminal");
   top->add_flag("--json", line.top.json, "one frame as one line of JSON");
@@ -74,6 +75,7 @@ void add_node(CLI::App& app, CommandLine& line) {
     change->add_option("node", line.node.node, "the node's id")->required()->check(from_one());
     change->add_flag("--yes,-y", line.node.yes, "do not ask at a terminal");
     change->add_flag("--dry-run", line.node.dry_run, "only print what it would do to redundancy and disk space");
+    add_json_flag(change, line.node.json);
   }
   remove->add_flag("--lose-data", line.node.lose_data, "even if it has the only replica of some data");
 }
@@ -95,6 +97,9 @@ void add_cluster_commands(CLI::App& app, CommandLine& line) {
   add_on_call_commands(app, line);
   add_node(app, line);
   add_transaction(app, line);
+  auto* profile = add_family(app, line, Command::kProfile, "profile", "the profiles in ~/.config/walrus: list");
+  add_json_flag(profile->add_subcommand("list", "print each profile with its address and login")->alias("ls"),
+                line.profiles_as_json);
 }
 
 }  // namespace walrus::cli

@@ -157,8 +157,9 @@ std::variant<CommandLine, int> parse_words(std::span<const char* const> typed, c
                                                    : bash_completion(app);
     return value_of(write_stdout(text) ? ExitStatus::kOk : ExitStatus::kRefused);
   }
-  const bool is_offline =
-      line.command == Command::kInspect || line.command == Command::kExport || line.command == Command::kBucket;
+  const bool is_offline = line.command == Command::kInspect || line.command == Command::kExport ||
+                          line.command == Command::kProfile ||
+                          (line.command == Command::kBucket && !line.bucket.bucket.location.empty());
   if (shared != nullptr) line.connection = *shared;
   auto applied = shared != nullptr || is_offline ? client::Result<void>()
                                                  : apply_connection_flags(arguments.connection, line.connection);

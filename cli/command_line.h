@@ -66,6 +66,7 @@ enum class Command : std::uint8_t {
   kLogLevel,
   kSupportBundle,
   kCheck,
+  kProfile,
 };
 
 struct CommandLine {
@@ -94,6 +95,7 @@ struct CommandLine {
   ClientOptions clients{};
   ApplyOptions apply{};
   OnCallOptions on_call{};
+  bool profiles_as_json = false;
 };
 
 /// The parsed arguments; or an exit status when nothing is left to do: help, the version or an error has been printed.

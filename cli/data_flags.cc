@@ -43,9 +43,11 @@ void add_backup_commands(CLI::App& app, CommandLine& line) {
   check->callback([&line] { line.bucket.check = true; });
   check->add_flag("--newest", line.bucket.newest_only, "only the newest checkpoint of each timeline");
   check->add_flag("--quick", line.bucket.quick, "read no records: their objects only have to exist");
+  for (CLI::App* sub : {list, check, checkpoint}) add_json_flag(sub, line.bucket.json);
   object_store::Settings& settings = line.bucket.bucket;
   for (CLI::App* sub : {list, check}) {
-    sub->add_option("location", settings.location, "s3://NAME/PREFIX or a directory")->required();
+    sub->add_option("location", settings.location, "s3://NAME/PREFIX or a directory; by default the cluster's")
+        ->check(reject_empty);
     sub->add_option("--bucket-endpoint", settings.endpoint, "the URL of the S3 server");
     sub->add_option("--bucket-credentials", settings.credentials, "the source of the keys, as for walrusd");
     sub->add_option("--bucket-region", settings.region, "the region that requests are signed for");

@@ -10,11 +10,13 @@
 
 #include "base/limits.h"
 #include "base/text_encoding.h"
+#include "cli/api.h"
 #include "cli/console.h"
 #include "cli/mirror_text.h"
 #include "cli/one_off.h"
 #include "cli/typed_words.h"
 #include "protocol/typed_position.h"
+#include "protocol/words.h"
 
 namespace walrus::cli {
 namespace {
@@ -201,6 +203,9 @@ void add_mirror_commands(CLI::App& family, MirrorOptions& options) {
   add_listing(*add("history", "print where promoted and reversed topics were cut, and what may be missing", nullptr),
               options, "only this one");
   add("remove", "remove a mirror whose topics are promoted or deleted");
+  for (const char* action : {"add", "alter", "pause", "resume", "skip", "remove"}) {
+    family.get_subcommand(action)->add_flag("--json", options.json, "as one line of JSON");
+  }
 }
 
 ExitStatus run_mirror(client::Connection& connection, const MirrorOptions& options) {
@@ -213,6 +218,11 @@ ExitStatus run_mirror(client::Connection& connection, const MirrorOptions& optio
       fmt::format("MIRROR {} {}{}", upper_case(options.action), options.name, settings_text(options));
   const auto reply = ask(connection, request, std::chrono::seconds(25));
   if (!reply) return report(reply.error(), RequestKind::kOther, {});
+  if (options.json) {
+    OrderedJson done{{"action", options.action}, {options.action == "skip" ? "topic" : "mirror", options.name}};
+    if (const auto selected = protocol::parse_number(*reply)) done["selected_topics"] = *selected;
+    return print_json(done);
+  }
   return print_text(
       reply->empty() ? "OK\n" : fmt::format("Mirror {} selects {} of the source's topics.\n", options.name, *reply));
 }

@@ -6,12 +6,15 @@
 #include <algorithm>
 #include <cstdint>
 #include <iostream>
+#include <string_view>
 #include <vector>
 
+#include "cli/changes.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/question.h"
 #include "cli/table.h"
+#include "protocol/words.h"
 
 namespace walrus::cli {
 namespace {
@@ -39,11 +42,23 @@ TableRow row_of(const Json& node) {
           number("sealed_bytes_held")};
 }
 
-bool lists_node(const std::string& nodes, std::uint64_t id) {
-  const Json list = Json::parse(nodes, nullptr, false);
-  return std::any_of(list.begin(), list.end(), [id](const Json& node) {
-    return node.is_object() && node.value("node_id", std::uint64_t{0}) == id;
-  });
+/// Null if the reply to NODES does not list it.
+Json listed_node(const std::string& nodes, std::uint64_t id) {
+  for (const Json& node : Json::parse(nodes, nullptr, false)) {
+    if (node.is_object() && node.value("node_id", std::uint64_t{0}) == id) return node;
+  }
+  return {};
+}
+
+/// Why the command changes nothing in a node that NODES lists like this; empty if it changes something.
+std::string why_node_stays(const Json& node, const NodeOptions& options) {
+  if (node.is_null()) return fmt::format("the cluster has no node {}", options.node);
+  if (options.action == NodeOptions::Action::kRemove) {
+    return node.value("state", "") == "removed" ? fmt::format("node {} is removed already", options.node) : "";
+  }
+  if (node.value("draining", false) == options.cancel) return {};
+  if (options.cancel) return fmt::format("node {} is not being drained", options.node);
+  return fmt::format("node {} is {} already", options.node, node.value("drained", false) ? "drained" : "being drained");
 }
 
 /// One sentence on each line. A user may have the right to change the cluster, and not to describe it.
@@ -68,19 +83,46 @@ bool is_change_confirmed(client::Connection& connection, const NodeOptions& opti
   return agrees_to(connection, fmt::format("{} node {}", action, options.node));
 }
 
-ExitStatus change_node(client::Connection& connection, const NodeOptions& options) {
-  if (options.dry_run) {
-    const auto nodes = connection.nodes();
-    if (nodes && !lists_node(*nodes, options.node)) {
-      return report(ExitStatus::kRefused, fmt::format("the cluster has no node {}", options.node));
-    }
-    return nodes ? print_text(effects_of(nodes, options)) : report(nodes.error(), RequestKind::kOther, {});
+ExitStatus print_node_effects(const std::string& nodes, const NodeOptions& options) {
+  const Json node = listed_node(nodes, options.node);
+  const std::string why_not = why_node_stays(node, options);
+  if (node.is_null()) return report(ExitStatus::kRefused, why_not);
+  const std::string text =
+      options.cancel && !why_not.empty() ? "Nothing would change: " + why_not + ".\n" : effects_of(nodes, options);
+  if (!options.json) return print_text(text);
+  OrderedJson effects = OrderedJson::array();
+  for (std::string_view rest = text; !rest.empty();) effects.push_back(protocol::take_until(rest, '\n'));
+  return print_json({{"node", options.node}, {"dry_run", true}, {"effects", effects}});
+}
+
+ExitStatus print_node_change(const client::Result<std::string>& before, const NodeOptions& options) {
+  if (!before) {
+    print_error("it is done; what has changed cannot be shown: " + before.error().text);
+    return options.json ? print_json({{"changes", nullptr}}) : print_reply("OK");
   }
-  if (!is_change_confirmed(connection, options)) return report(ExitStatus::kRefused, "nothing was changed");
+  const std::string why_not = why_node_stays(listed_node(*before, options.node), options);
+  if (!why_not.empty()) return print_changes({}, options.json, why_not, "OK");
+  Change change{Change::Kind::kDeleted, fmt::format("node {}", options.node)};
+  if (options.action == NodeOptions::Action::kDrain) {
+    change.kind = Change::Kind::kChanged;
+    change.values = {{"draining", options.cancel ? "true" : "false", options.cancel ? "false" : "true"}};
+    if (!options.cancel) print_error("the drain is complete when `node list` shows the node as drained");
+  }
+  return print_change(change, options.json, "OK");
+}
+
+ExitStatus change_node(client::Connection& connection, const NodeOptions& options) {
+  if (!options.dry_run && !is_change_confirmed(connection, options)) {
+    return report(ExitStatus::kRefused, "nothing was changed");
+  }
+  const auto before = connection.nodes();
+  if (options.dry_run) {
+    return before ? print_node_effects(*before, options) : report(before.error(), RequestKind::kOther, {});
+  }
   const auto done = options.action == NodeOptions::Action::kDrain
                         ? connection.drain_node(options.node, options.cancel)
                         : connection.remove_node(options.node, options.lose_data);
-  return done ? print_text("OK\n") : report(done.error(), RequestKind::kOther, {});
+  return done ? print_node_change(before, options) : report(done.error(), RequestKind::kOther, {});
 }
 
 }  // namespace

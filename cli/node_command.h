@@ -13,7 +13,7 @@ struct NodeOptions {
   enum class Action : std::uint8_t { kList, kDrain, kRemove };
   Action action = Action::kList;
   std::uint64_t node = 0;
-  bool json = false;       ///< list: as the server sent it
+  bool json = false;       ///< with list: as the server sent it
   bool cancel = false;     ///< drain: stop draining
   bool lose_data = false;  ///< remove: even if no other node has its data
   bool yes = false;        ///< drain, remove: do not ask at a terminal

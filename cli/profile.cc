@@ -7,10 +7,15 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <set>
 #include <utility>
+#include <vector>
 
 #include "base/text_file.h"
+#include "cli/api.h"
 #include "cli/console.h"
+#include "cli/one_off.h"
+#include "cli/table.h"
 #include "client/answer.h"
 #include "settings/config_file.h"
 
@@ -77,6 +82,38 @@ client::Result<ConnectionConfig> read_profile(const std::string& name) {
   if (!config) return client::invalid_request(fmt::format("profile {} {}", path, config.error().text));
   if (config->password) warn_if_readable_by_others(path);
   return config;
+}
+
+ExitStatus list_profiles(bool as_json) {
+  std::set<std::string> names;
+  std::error_code error;
+  for (std::filesystem::directory_iterator file(folder(), error), end; !error && file != end; file.increment(error)) {
+    if (file->path().extension() == ".toml") names.insert(file->path().stem());
+  }
+  if (error && error != std::errc::no_such_file_or_directory) {
+    return report(ExitStatus::kRefused, fmt::format("{} cannot be read: {}", folder(), error.message()));
+  }
+  if (names.empty()) print_error(fmt::format("there are no profiles; each is a file {}/NAME.toml", folder()));
+  OrderedJson all = OrderedJson::array();
+  std::vector<TableRow> rows{{"PROFILE", "ADDRESS", "USER", "CERTIFICATE", "TOKEN FILE"}};
+  for (const std::string& name : names) {
+    const auto config = read_profile(name);
+    if (!config) {
+      print_error(config.error().text);
+      continue;
+    }
+    OrderedJson row{{"name", name}};
+    rows.push_back({name});
+    for (const auto& [key, value] :
+         {std::pair("addr", config->addresses), std::pair("user", config->user),
+          std::pair("tls_cert", config->certificate), std::pair("token_file", config->token_file)}) {
+      row[key] = value ? OrderedJson(*value) : OrderedJson();
+      rows.back().push_back(value.value_or("-"));
+    }
+    all.push_back(std::move(row));
+  }
+  const ExitStatus printed = as_json ? print_json(all) : print_text(printable(table_text(rows)));
+  return all.size() == names.size() ? printed : ExitStatus::kRefused;
 }
 
 void complete(ConnectionConfig& config, const ConnectionConfig& from) {

@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 
+#include "cli/exit_status.h"
 #include "walrus/client/result.h"
 
 namespace walrus::cli {
@@ -35,6 +36,9 @@ client::Result<ConnectionConfig> parse_profile(std::string_view text);
 
 /// The profile of this name; an empty name is `default`, which may be missing.
 client::Result<ConnectionConfig> read_profile(const std::string& name);
+
+/// `profile list`. It prints no password. kRefused if a profile cannot be read.
+ExitStatus list_profiles(bool as_json);
 
 /// Fills in what `config` lacks.
 void complete(ConnectionConfig& config, const ConnectionConfig& from);

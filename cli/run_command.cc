@@ -5,6 +5,7 @@
 #include "cli/consume.h"
 #include "cli/import.h"
 #include "cli/one_off.h"
+#include "cli/profile.h"
 #include "cli/shell.h"
 
 namespace walrus::cli {
@@ -13,7 +14,7 @@ namespace {
 ExitStatus dispatch(const CommandLine& line) {
   if (line.command == Command::kInspect) return run_inspect(line.inspect);  // needs no server
   if (line.command == Command::kExport) return run_export(line.exporting);
-  if (line.command == Command::kBucket) return run_bucket(line.bucket);
+  if (line.command == Command::kProfile) return list_profiles(line.profiles_as_json);
   client::Connection connection(line.connection);
   switch (line.command) {
     case Command::kShell:
@@ -49,8 +50,10 @@ ExitStatus dispatch(const CommandLine& line) {
       return run_group(connection, line.groups);
     case Command::kInspect:
     case Command::kExport:
-    case Command::kBucket:
+    case Command::kProfile:
       break;
+    case Command::kBucket:
+      return run_bucket(connection, line.bucket);
     case Command::kCheckpoint:
       return run_checkpoint(connection, line.bucket);
     case Command::kTopic:

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cli/all_nodes.h"
+#include "cli/api.h"
 #include "cli/console.h"
 #include "cli/missing_acl.h"
 #include "cli/one_off.h"
@@ -73,6 +74,7 @@ std::string await_scrub(const BegunScrub& begun, bool& clean) {
 ExitStatus run_scrub(const client::Options& connection, const ScrubOptions& options) {
   const std::vector<NodeReply> replies = ask_all_nodes(connection);
   std::vector<BegunScrub> begun;
+  OrderedJson nodes = OrderedJson::array();
   for (const NodeReply& reply : replies) {
     std::string failure = reply.failure;
     const auto address = client::parse_endpoints(reply.address);
@@ -85,18 +87,24 @@ ExitStatus run_scrub(const client::Options& connection, const ScrubOptions& opti
       if (!started) failure = started.error().text;
       if (failure == "unknown command") failure = "its version scrubs only by itself";
     }
-    if (!failure.empty()) print_error(fmt::format("{} does not scrub: {}", reply.address, failure));
+    if (failure.empty()) continue;
+    print_error(fmt::format("{} does not scrub: {}", reply.address, failure));
+    nodes.push_back({{"address", reply.address}, {"ok", false}, {"outcome", failure}});
     if (const std::string advice = missing_acl_advice(failure); !advice.empty()) print_error(advice);
   }
   bool all_clean = begun.size() == replies.size();
   for (const BegunScrub& scrub : begun) {
     bool clean = !options.wait;
     const std::string outcome = options.wait ? await_scrub(scrub, clean) : "the scrub has begun";
-    const ExitStatus printed = print_text(fmt::format("node {}: {}\n", number_at(scrub.before, "/node_id"), outcome));
+    const std::uint64_t id = number_at(scrub.before, "/node_id");
+    nodes.push_back(
+        {{"node_id", id}, {"address", scrub.node.endpoints.front().text()}, {"ok", clean}, {"outcome", outcome}});
+    const ExitStatus printed = options.json ? ExitStatus::kOk : print_text(fmt::format("node {}: {}\n", id, outcome));
     if (printed != ExitStatus::kOk) return printed;
     all_clean = all_clean && clean;
   }
-  if (all_clean) return ExitStatus::kOk;
+  const ExitStatus printed = options.json ? print_json({{"ok", all_clean}, {"nodes", nodes}}) : ExitStatus::kOk;
+  if (all_clean) return printed;
   return has_reached_any(replies) ? ExitStatus::kRefused : ExitStatus::kUnreachable;
 }
 

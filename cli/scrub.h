@@ -8,6 +8,7 @@ namespace walrus::cli {
 
 struct ScrubOptions {
   bool wait = false;
+  bool json = false;
 };
 
 /// kRefused if a node did not begin; with `wait` also if one did not finish, or has found damage.

@@ -117,6 +117,9 @@ void add_cluster(OrderedJson& status, const OrderedJson& metrics) {
   for (const char* field : {"cluster_id", "topics", "metadata_level", "groups_behind"}) {
     status[field] = metrics.value(field, OrderedJson());
   }
+  for (const OrderedJson& node : metrics.value("nodes", OrderedJson::array())) {
+    if (node.value("draining", false)) status["draining"].push_back(node.at("node_id"));
+  }
   if (metrics.value("metadata_version", std::uint64_t{1}) == 0) status["topics"] = nullptr;
 }
 
@@ -183,6 +186,10 @@ std::string status_text(const OrderedJson& status) {
     text += behind == 0 ? "\n" : fmt::format("; {} cursors or queues are at least a segment behind\n", behind.dump());
   }
   if (knows_topics && status.contains("metadata")) text += metadata_line(status.at("metadata"));
+  for (const OrderedJson& id : status.value("draining", OrderedJson::array())) {
+    text += fmt::format(
+        "Node {0} is drained, or being drained: see `node list`. `node drain {0} --cancel` ends that.\n", id.dump());
+  }
   if (status.contains("backup")) text += backup_line(status.at("backup"));
   for (const OrderedJson& mirror : status.value("mirrors", OrderedJson::array())) {
     const bool is_idle = mirror.value("state", "") == "copying" && mirror.value("partitions", 1) == 0;

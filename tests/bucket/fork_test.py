@@ -1,5 +1,6 @@
 """Rollbacks of disks, histories that have parted, and checkpoints on request, with real nodes."""
 
+import json
 import shutil
 import subprocess
 
@@ -173,11 +174,14 @@ class ForkTest(DirectoryCase):
     def test_a_request_for_a_checkpoint_is_authorized_and_audited_and_names_why_it_fails(self):
         node = self.start_secured()
         self.assertIn("no --bucket", self.try_cli(node, "bucket", "checkpoint").stderr)
+        self.assertIn("has no bucket", self.try_cli(node, "bucket", "list").stderr)
         self.cli(node, "user", "add", "ann", stdin=(self.folder / "password").read_text())
         self.again(node, "--bucket", self.bucket, *OFTEN)
         ann = ["--user", "ann", "--password-file", self.folder / "password"]
         self.assertIn("not allowed", self.try_cli(node, "bucket", "checkpoint", login=ann).stderr)
-        self.cli(node, "bucket", "checkpoint")
+        taken = json.loads(self.cli(node, "bucket", "checkpoint", "--json"))
+        self.assertIn(taken | {"state": "complete"}, json.loads(self.cli(node, "bucket", "list", "--json"))["checkpoints"])
+        self.assertEqual(json.loads(self.cli(node, "bucket", "check", "--newest", "--json"))["faults"], [])
         self.assertRegex(self.log(node), '"user":"ann".*"change":"CHECKPOINT","outcome":"not allowed')
         self.assertRegex(self.log(node), '"user":"root".*"change":"CHECKPOINT","outcome":"OK"')
         self.stop(node)

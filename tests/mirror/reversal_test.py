@@ -17,7 +17,7 @@ class ReversalTest(MirrorCase, VersionsCase):
     def fail_over(self, before_promotion=lambda: None):
         """What `before_promotion` writes stays at the old site, which is the target from now on."""
         self.verify()
-        self.mirror("pause", "m")
+        self.assertEqual(self.mirror("pause", "m", "--json"), '{"action":"pause","mirror":"m"}\n')
         before_promotion()
         self.mirror("promote", "--all", "m", "--force")
         self.mirror("remove", "m")

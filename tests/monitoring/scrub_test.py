@@ -32,6 +32,7 @@ class Scrub(NodeCase):
         self.assertRegex(self.cli(node, "status", "--wait", "30"), r"LAST SCRUB\n.* never\n")
         segment = self.first_segment(node, node)
         self.assertIn("no damage", self.cli(node, "scrub", "--wait"))
+        self.assertRegex(self.cli(node, "scrub", "--wait", "--json"), r'^{"ok":true,"nodes":\[{"node_id":1,.*no damage"}]}\n$')
         self.assertRegex(self.cli(node, "status"), r"LAST SCRUB\n.* 20\d\d-")
         directory = self.directory(node)
         files = [directory / "identity", directory / "raft/vote", max(directory.glob("raft/log-*")), segment]

@@ -44,9 +44,17 @@ class Placement(NodeCase):
         for value in range(5):
             self.client.ask(f"PUT orders {value}")
         self.cli(self.first, "status", "--wait", "60")
+        idle = self.try_cli(self.first, "node", "drain", "3", "--cancel")
+        self.assertEqual((idle.stdout, idle.stderr), ("OK\n", "nothing was changed: node 3 is not being drained\n"))
+        self.assertIn("Replicas that stay", str(json.loads(self.cli(self.first, "node", "drain", "3", "--dry-run", "--json"))["effects"]))
+        self.assertNotIn("_shared", self.at_terminal(b"", "group", "list", "orders")[1])
+        self.assertRegex(self.at_terminal(b"", "topic", "trim", "orders", "0")[1], r"before that position\s+the end")
         code, shown = self.at_terminal(b"y\n", "node", "drain", "3")
         self.assertEqual(code, 0)
         self.assertIn("Replicas that stay on the node", shown)
+        self.assertIn("draining: false -> true", shown)
+        self.assertEqual(json.loads(self.cli(self.first, "node", "drain", "3", "--json")), {"changes": []})
+        until(lambda: "Node 3 is drained" in self.try_cli(self.first, "status").stdout, "status names the node")
         self.restart(self.nodes[2])
         for value in range(5, 10):
             self.client.ask(f"PUT orders {value}")
@@ -58,7 +66,8 @@ class Placement(NodeCase):
         self.assertIn("survives no failure", shown)
         self.start("--shards", "1", number=4, first=self.first)
         until(lambda: all(sorted(one["replicas"]) == [1, 2, 4] for one in self.segments("orders")), "they have moved")
-        self.cli(self.first, "node", "remove", "3")
+        removed, = json.loads(self.cli(self.first, "node", "remove", "3", "--json"))["changes"]
+        self.assertEqual((removed["action"], removed["subject"]), ("delete", "node 3"))
         self.await_exit(self.nodes[2], 4)
         self.assertEqual(self.client.values("orders"), list(range(10)))
 

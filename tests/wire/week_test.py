@@ -59,6 +59,9 @@ class Week(NodeCase):
         self.assertEqual((settings["retention.ms"], settings["retention.bytes"]), (str(30 * DAY_MS), str(1 << 30)))
         self.assertIn("-> 172800000 (2d)", self.change("defaults segment.ms=2d"))
         self.assertIn("nothing was changed", self.change("defaults segment.ms=48h"))
+        self.assertNotIn("nodes join", self.change("topic create single -r 1") + self.change("topic create plain"))
+        self.assertIn("only 1 of its 5 replicas", self.change("topic create five -r 5"))
+        self.assertIn("only 1 of its 2 replicas", self.change("topic alter single -r 2"))
         self.assertIn("cannot see this topic", self.try_cli(self.one, "topic", "create", "shop/orders").stderr)
 
     def test_sizes_count_the_open_segment_and_a_trim_is_exact(self):
@@ -74,6 +77,15 @@ class Week(NodeCase):
         self.say("topic trim orders --before latest --yes")
         self.assertEqual([(one["start"], one["end"]) for one in self.json("topic describe orders")["partition_offsets"]], [(10, 10)] * 2)
         self.assertIn("nothing was changed", self.say("topic trim orders --before latest --yes"))
+
+    def test_profiles_are_listed_without_their_passwords(self):
+        profiles = self.folder / ".config/walrus"
+        profiles.mkdir(parents=True)
+        (profiles / "prod.toml").write_text(f'addr = "127.0.0.1:{self.one.port}"\nuser = "ann"\npassword = "secret"\n')
+        self.assertRegex(self.say("profile ls"), f"\nprod +127.0.0.1:{self.one.port} +ann +- +-\n$")
+        self.assertNotIn("secret", self.say("profile list --json"))
+        (profiles / "old.toml").write_text("port = 1\n")
+        self.assertIn("old.toml line 1", self.refusal("profile list"))
 
     def test_a_script_is_told_what_a_lower_retention_deletes(self):
         self.fill("orders")
@@ -104,7 +116,14 @@ class Week(NodeCase):
 
     def test_a_cursor_counts_all_partitions_and_its_deletion_can_be_undone(self):
         self.fill("orders", partitions=3)
-        self.say("group reset billing --topic orders --partition 1 --to 4")
+        self.assertIn("is new in orders", self.say("group reset billing --topic orders --partition 1 --to 4"))
+        for where in "", " -t orders -p 0":
+            self.assertIn("no offset in partition 0 of orders", self.refusal("group reset billing --shift -1" + where))
+        self.assertRegex(self.say("group reset billing -p 1 --shift -1 --dry-run"), r"orders +1 +4 +3\n")
+        planned = self.say("group reset billing -t orders -p 0 --to earliest --dry-run")
+        self.assertRegex(planned, r"orders +0 +- +0\n\nPartitions that get their first offset: 1.\nRecords")
+        self.assertRegex(self.say("group ls"), r"billing +orders +cursor +- +26\*")
+        self.assertRegex(self.say("group ls orders"), r"(?s)_shared .*billing +2 +- +- +10 +10\n")
         self.assertRegex(self.say("group describe billing"), r"(?s)lag +26\n.*orders +0 +- +10 +10\n")
         self.assertIn("billing has not read 26 of them", self.say("topic alter orders retention.ms=0 --dry-run"))
         self.assertIn("with --partition", self.try_cli(self.one, *"group reset billing --to 5".split()).stderr)
@@ -119,7 +138,12 @@ class Week(NodeCase):
         self.assertIn("deleted", self.say("quota rm user=ann client-id=app"))
         self.assertEqual(self.json("quota list"), [])
         self.say("user add ann", stdin="her password\n")
-        self.change("acl add ann all topic payments")
+        self.assertNotIn("walrus-cli:", self.change("acl add ann all topic payments") + self.change("acl add * describe group *"))
+        self.assertIn("has no user anne", self.change("acl add anne read topic payments"))
+        self.assertIn("has no user anne", self.try_cli(self.one, *"quota set user=anne producer_byte_rate=1MB".split()).stderr)
+        warning = self.change("acl add ann read topic pay*")
+        self.assertIn("walrus-cli acl add ann read topics pay\n", warning)
+        self.assertIn("walrus-cli acl remove ann read topic 'pay*'\n", warning)
         absent = {"acls": [{"user": "ann", "operations": ["write"], "resource": "topic", "name": "payments", "absent": True}]}
         self.assertIn("still applies", self.try_cli(self.one, "apply", "-f", "-", stdin=json.dumps(absent)).stderr)
         self.assertIn("allow ann describe_configs on topic orders", self.change("acl add User:ann DescribeConfigs topic orders"))
