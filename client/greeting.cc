@@ -78,6 +78,9 @@ Result<std::string> round_trip(Stream& stream, std::string_view text, Deadline d
     std::string_view rest = bytes;
     const auto step = decoder.next(rest);
     if (step.event == protocol::FrameDecoder::Event::kFrame && rest.empty()) return std::string(step.text);
+    if (bytes.starts_with("HTTP/")) {
+      return refuse("wrong port: this one speaks HTTP, as a node's --admin-port does. Use the node's --client-port");
+    }
     if (step.event != protocol::FrameDecoder::Event::kNeedMore) {
       return refuse("what came back is not an answer of a Walrus server");
     }
@@ -115,6 +118,20 @@ Result<void> log_in(Stream& stream, const Security& security, Deadline deadline)
 }
 
 }  // namespace
+
+Error explain_refusal(Error error, const Endpoint& endpoint, const Options& options) {
+  if (error.kind != ErrorKind::kDenied || !error.text.contains("asks for a certificate")) return error;
+  const auto plain = Stream::connect(endpoint, nullptr, options.connect_timeout);
+  if (!plain) return error;
+  const Deadline deadline = std::chrono::steady_clock::now() + options.connect_timeout;
+  const auto reply = round_trip(**plain, "HELLO", deadline);
+  if (reply && reply->starts_with("ERR wrong port")) return refuse(reply->substr(4)).error();
+  if (reply || std::chrono::steady_clock::now() >= deadline) return error;
+  return refuse(
+             "wrong port, it seems: this one asks for a certificate and is no client port, like a node's "
+             "--raft-port. Use the node's --client-port")
+      .error();
+}
 
 Result<void> greet(Stream& stream, const Options& options, std::string_view token) {
   const Deadline deadline = std::chrono::steady_clock::now() + options.connect_timeout;

@@ -21,4 +21,8 @@ inline constexpr std::string_view kAuthByToken = "AUTH OAUTHBEARER ";
 /// only the reason. `token`: empty unless the client logs in with one.
 Result<void> greet(Stream& stream, const Options& options, std::string_view token);
 
+/// Returns the error of greet(), or one that says "wrong port". Both the port between the nodes and a client port may
+/// ask for a certificate, so it then sends a HELLO without TLS, to which only a client port replies.
+Error explain_refusal(Error error, const Endpoint& endpoint, const Options& options);
+
 }  // namespace walrus::client

@@ -108,7 +108,9 @@ Result<std::unique_ptr<Stream>> Connection::Wire::open(const Endpoint& endpoint)
   const bool greets = with_tls || !security.user.empty() || options_.endpoints.size() > 1 ||
                       options_.max_frame_bytes > limits::kMaxFrameBytes || options_.nulls || options_.null_headers;
   if (!stream || !greets) return stream;
-  if (auto greeted = greet(**stream, options_, token_); !greeted) return std::unexpected(std::move(greeted.error()));
+  if (auto greeted = greet(**stream, options_, token_); !greeted) {
+    return std::unexpected(explain_refusal(std::move(greeted.error()), endpoint, options_));
+  }
   return stream;
 }
 

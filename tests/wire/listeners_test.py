@@ -37,6 +37,17 @@ class ListenersTest(VersionsCase):
         nodes = self.start_cluster(2, "--kafka-advertise", "balancer.example:9092")
         self.await_log(nodes[0], "node 2 advertises balancer.example:9092 to Kafka clients, as this one does")
 
+    def test_the_cli_tells_wrong_ports_from_a_missing_certificate(self):
+        self.authority("ca")
+        self.certificate("node", "ca")
+        node = self.start(*self.own("node"), "--tls-ca", self.bundle("ca"), "--tls-client-ca", self.authority("clients"),
+                          "--tls-clients", "certificate", "--shards", "1")
+        for port, code, words in ((node.admin_port, 3, "wrong port.*--admin-port"), (node.raft_port, 3, "wrong port.*--raft-port"),
+                                  (node.port, 1, "the other side asks for a certificate")):
+            astray = self.try_cli(types.SimpleNamespace(port=port), "node", "list", login=["--tls-ca", self.bundle("ca")])
+            self.assertRegex(astray.stderr, words)
+            self.assertEqual(astray.returncode, code, astray.stderr)
+
     def test_each_listener_has_its_own_security(self):
         self.authority("ca")
         self.certificate("node", "ca")
