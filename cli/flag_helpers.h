@@ -63,8 +63,7 @@ inline constexpr const char* kBinaryHelp =
 
 inline constexpr const char* kPositionHelp =
     "an offset, earliest, latest, -1h (an hour ago), or a time: 21:00, 2026-12-20, 2026-12-20T10:00:00Z (UTC unless it "
-    "says "
-    "otherwise), @seconds or @milliseconds since 1970";
+    "says otherwise), @seconds or @milliseconds since 1970";
 
 /// `position` gets the protocol's form.
 inline CLI::Option* add_position(CLI::App* command, const char* name, std::string& position,
