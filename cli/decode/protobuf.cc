@@ -28,7 +28,7 @@ namespace {
 
 namespace pb = google::protobuf;
 
-constexpr int kMaxBraces = 30;  // the parser recurses for each
+constexpr int kMaxBraces = 30;  // the parser recurses for each, and for each "<" in an option
 
 /// Registries know these files without a reference.
 constexpr std::pair<const char*, const char*> kCommonFiles[] = {
@@ -63,7 +63,7 @@ Result<pb::FileDescriptorProto> parse_proto_file(const std::string& text) {
   int depth = 0;
   for (pb::io::Tokenizer tokens(&counted, &error); tokens.Next();) {
     const std::string& token = tokens.current().text;
-    depth += token == "{" ? 1 : token == "}" && depth > 0 ? -1 : 0;
+    depth += token == "{" || token == "<" ? 1 : (token == "}" || token == ">") && depth > 0 ? -1 : 0;
     if (depth > kMaxBraces) return proto_error("the schema is nested too deeply");
   }
   pb::io::ArrayInputStream input(text.data(), static_cast<int>(text.size()));

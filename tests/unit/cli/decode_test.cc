@@ -47,6 +47,12 @@ TEST(Decode, AvroRefusesWhatDoesNotFitOrEnd) {
   EXPECT_THAT(decoded("AVRO", R"({"type":"array","items":"null"})", "\xfe\xff\xff\xff\x7f"), HasSubstr("too many"));
 }
 
+TEST(Decode, ProtobufRefusesAnOptionThatIsNestedTooDeeply) {
+  std::string option = "syntax = 'proto3'; message M {} option (x) = {";
+  for (int depth = 0; depth < 100'000; ++depth) option += "a<";
+  EXPECT_THAT(decoded("PROTOBUF", option + std::string(100'000, '>') + "};", ""), HasSubstr("too deeply"));
+}
+
 TEST(Decode, ProtobufFollowsTheIndexesOfMessages) {
   const std::string schema = "syntax='proto3'; message A { int32 a_1=1; } message B { message C { int64 c=1; } }";
   EXPECT_EQ(decoded("PROTOBUF", schema, "\0\x08\x07"sv), R"({"a_1":7})");
