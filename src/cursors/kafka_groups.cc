@@ -27,7 +27,7 @@ void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset 
       std::erase_if(rows, [&](const GroupRow& row) { return row.name == name; });
     }
     rows.push_back({.name = name,
-                    .offset = offset,
+                    .offset = std::max(offset, found->start()),  // deleted records are no lag
                     .committed = offset,
                     .end = end,
                     .of_kafka = true,

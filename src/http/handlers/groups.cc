@@ -13,9 +13,11 @@
 
 #include "consumer_groups/membership.h"
 #include "cursors/kafka_groups.h"
+#include "cursors/positioned_groups.h"
 #include "http/handlers/group_list.h"
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
+#include "http/position.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/consumer_groups/group_configs.h"
 
@@ -66,7 +68,7 @@ io::Flow<Standings> find_standings(Exchange& exchange, const Partitions& partiti
         if (row.name != exchange.name) continue;
         found.known.push_back({.partition = some[i],
                                .is_kafka = row.of_kafka,
-                               .offset = row.offset,
+                               .offset = row.of_kafka ? row.committed : row.offset,
                                .end = row.end,
                                .has_offset = row.has_offset,
                                .members = row.members});
@@ -194,6 +196,13 @@ Partitions partitions_of(const std::vector<Standing>& standings) {
   return partitions;
 }
 
+/// The offset that the position spells out for the partition.
+std::optional<Offset> spelled_offset(const TopicPosition& position, std::uint32_t partition) {
+  if (const auto named = position.cursor.find(partition); named != position.cursor.end()) return named->second;
+  const bool is_offset = position.in_each && position.in_each->kind == protocol::Position::Kind::kOffset;
+  return is_offset ? std::optional(Offset(position.in_each->value)) : std::nullopt;
+}
+
 Handled change_groups(Exchange& exchange, const Partitions& partitions, cursors::GroupCall call) {
   AuditAtEnd audit(exchange.call());
   const auto results = co_await call_groups(exchange, partitions, std::move(call));
@@ -222,9 +231,12 @@ Handled list_topics_of_group(Exchange& exchange) {
 }
 
 Handled delete_kafka_group(Exchange& exchange) {
-  const auto plan = [call = exchange.call(),
-                     name = exchange.name](const metadata::View& view) -> Result<metadata::Command> {
-    WALRUS_TRY(call.authorizer->check(*call.caller, metadata::Operation::kDelete, metadata::Resource::kGroup, name));
+  const admin::Call call = exchange.call();
+  const auto authorize = [call, name = exchange.name] {
+    return call.authorizer->check(*call.caller, metadata::Operation::kDelete, metadata::Resource::kGroup, name);
+  };
+  const auto plan = [authorize, name = exchange.name](const metadata::View& view) -> Result<metadata::Command> {
+    WALRUS_TRY(authorize());
     const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, name);
     if (!group) return fail(ErrorCode::kNotFound, "no group of Kafka clients has this name");
     for (const auto& [partition_name, partition] : view.partitions()) {
@@ -239,8 +251,15 @@ Handled delete_kafka_group(Exchange& exchange) {
     change.set_forget(true);
     return command;
   };
-  co_return co_await changed_by(exchange, admin::change_cluster(exchange.call(), access::Action::kListTopics, {}, plan,
-                                                                admin::OnConflict::kPlanAgain));
+  WALRUS_CO_ASSIGN(const metadata::ViewPtr current, co_await admin::current_view(call, access::Action::kListTopics));
+  cursors::PositionedGroups all_positioned = co_await cursors::find_positioned_groups(exchange.context.loop, current);
+  const Partitions positioned = std::move(all_positioned[exchange.name]);
+  if (positioned.empty() || !authorize() || metadata::find_consumer_group(*current, exchange.name)) {
+    WALRUS_CO_TRY(co_await exchange.context.changes.run(
+        admin::change_cluster(call, access::Action::kListTopics, {}, plan, admin::OnConflict::kPlanAgain)));
+  }
+  if (positioned.empty()) co_return no_content();
+  co_return co_await change_groups(exchange, positioned, {.verb = verbs::Forget{}});
 }
 
 Handled get_group(Exchange& exchange) {
@@ -301,6 +320,11 @@ Handled seek_group(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const bool despite_members, exchange.parameters.flag("despite_members"));
   if (despite_members && !dry_run) co_return fail(ErrorCode::kInvalidArgument, "despite_members needs dry_run");
   WALRUS_CO_ASSIGN(Partitions partitions, co_await chosen_partitions(exchange));
+  WALRUS_CO_ASSIGN(const std::string to_text, exchange.parameters.required("to"));
+  WALRUS_CO_ASSIGN(const TopicPosition position, parse_topic_position("to", to_text));
+  const bool names_partitions = !position.cursor.empty();
+  std::erase_if(partitions, [&](const auto& one) { return names_partitions && !position.cursor.contains(one->index); });
+  if (partitions.empty()) co_return fail(ErrorCode::kInvalidArgument, "to has no offset for any of the partitions");
   WALRUS_CO_ASSIGN(const std::optional<bool> kind, chosen_kind(exchange));
   const Standings standings = co_await find_standings(exchange, partitions, kind);
   if (standings.error) co_return fail(*standings.error);
@@ -314,8 +338,12 @@ Handled seek_group(Exchange& exchange) {
     call.of_kafka = true;
     members = extended->members;
   } else if (is_kafka) {
-    // A Kafka group gets no offsets in partitions that its consumers have left out.
-    partitions = partitions_of(standings.known);
+    // A Kafka group gets no offsets in partitions that its consumers have left out, unless they are named.
+    if (names_partitions && exchange.context.metadata.view()->has(metadata::Feature::kOneGroupName)) {
+      call.of_kafka = true;
+    } else {
+      partitions = partitions_of(standings.known);
+    }
     members = standings.known.front().members;
   }
   if (dry_run && members > 0 && !despite_members) {
@@ -338,7 +366,10 @@ Handled seek_group(Exchange& exchange) {
         std::max(standing != standings.known.end() ? standing->offset : Offset(), partitions[i]->start());
     const Offset to = std::max(targets[i], partitions[i]->start());
     if (results[i]) (to < from ? again : skipped) += std::max(from, to) - std::min(from, to);
-    outcomes.add(partitions[i]->index, results[i], {{"from", from.value()}, {"to", to.value()}});
+    Json row{{"from", from.value()}, {"to", to.value()}};
+    const Offset asked = spelled_offset(position, partitions[i]->index).value_or(to);
+    if (asked < to) row["asked"] = asked.value();
+    outcomes.add(partitions[i]->index, results[i], std::move(row));
   }
   if (audit) audit->set_outcome(outcomes.status());
   Json json{{"again", again}, {"skipped", skipped}};

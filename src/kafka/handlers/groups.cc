@@ -161,7 +161,7 @@ io::Flow<> describe_positioned(const Context& context, DescribeGroupsResponse& r
            !metadata::find_consumer_group(*view, group.name);
   };
   if (std::ranges::none_of(response.groups, is_unknown)) co_return;
-  const PositionedGroups positioned = co_await find_positioned_groups(context, view);
+  const PositionedGroups positioned = co_await find_positioned_groups(context.loop, view);
   for (DescribeGroupsResponse::Group& group : response.groups) {
     if (is_unknown(group) && positioned.contains(group.name)) group.state = "Empty";
   }
@@ -170,7 +170,7 @@ io::Flow<> describe_positioned(const Context& context, DescribeGroupsResponse& r
 /// The positioned groups that this node will coordinate.
 io::Flow<std::vector<consumer_groups::GroupSummary>> list_positioned(const Context& context) {
   const metadata::ViewPtr view = context.metadata.view();
-  const PositionedGroups positioned = co_await find_positioned_groups(context, view);
+  const PositionedGroups positioned = co_await find_positioned_groups(context.loop, view);
   std::vector<consumer_groups::GroupSummary> listed;
   for (const auto& [name, partitions] : positioned) {
     if (metadata::find_consumer_group(*view, name) || metadata::coordinator_of(*view, name) != context.self) continue;
@@ -348,7 +348,7 @@ io::Flow<> handle_delete_groups(const Context& context, const Caller& caller, co
   DeleteGroupsResponse response;
   for (const std::string_view name : request.groups) response.groups.push_back({.name = std::string(name)});
   co_await metadata::await_barrier(context.metadata);  // if it fails, so does the coordinator's
-  const PositionedGroups positioned = co_await find_positioned_groups(context, context.metadata.view());
+  const PositionedGroups positioned = co_await find_positioned_groups(context.loop, context.metadata.view());
   const auto remove = [&](std::size_t i) { return delete_group(context, caller, positioned, response.groups[i]); };
   if (co_await for_each_change(context, caller, request.groups.size(), Concurrency::kChanges, remove)) {
     responder.send(response);

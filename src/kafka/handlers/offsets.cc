@@ -262,7 +262,7 @@ io::Flow<> fetch_group_offsets(const Context& context, const Caller& caller,
   if (stable && !planted(PlantedBug::kPendingOffsetIsStable)) withhold_unstable(*view, group_response);
 }
 
-/// Answers the requests for all offsets of groups that have only been positioned.
+/// Answers the requests for all offsets of groups that have only been positioned. Consumers may have come and gone.
 io::Flow<> fetch_positioned(const Context& context, const Caller& caller,
                             std::span<const OffsetFetchRequest::Group> requests,
                             std::span<OffsetFetchResponse::Group> responses) {
@@ -271,8 +271,9 @@ io::Flow<> fetch_positioned(const Context& context, const Caller& caller,
   for (std::size_t i = 0; i < requests.size(); ++i) {
     auto& topics = responses[i].topics;
     if (requests[i].topics || responses[i].error != KafkaError::kNone || !topics.empty()) continue;
-    if (metadata::find_consumer_group(*view, requests[i].name)) continue;
-    if (!positioned) positioned = co_await find_positioned_groups(context, view);
+    const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(*view, requests[i].name);
+    if (group && (group->type == metadata::GroupType::kShare || !group->pending.empty())) continue;
+    if (!positioned) positioned = co_await find_positioned_groups(context.loop, view);
     const auto found = positioned->find(requests[i].name);
     if (found == positioned->end()) continue;
     for (const metadata::PartitionPtr& partition : found->second) {
@@ -288,14 +289,18 @@ io::Flow<> fetch_positioned(const Context& context, const Caller& caller,
   }
 }
 
-/// OffsetDelete for a group that its coordinator does not know.
-io::Flow<KafkaError> delete_positioned(const Context& context, std::string name, const OffsetDeletion& deletion) {
+/// The rest of OffsetDelete: the offsets that the group's coordinator does not have. `outcome` is the coordinator's.
+io::Flow<KafkaError> delete_positioned(const Context& context, std::string name, const OffsetDeletion& deletion,
+                                       KafkaError outcome) {
   const metadata::ViewPtr view = context.metadata.view();
-  if (metadata::find_consumer_group(*view, name)) co_return KafkaError::kGroupIdNotFound;
-  PositionedGroups positioned = co_await find_positioned_groups(context, view);
-  if (!positioned.contains(name)) co_return KafkaError::kGroupIdNotFound;
+  const bool is_unknown = outcome == KafkaError::kGroupIdNotFound && !metadata::find_consumer_group(*view, name);
+  if (outcome != KafkaError::kNone && !is_unknown) co_return outcome;
+  PositionedGroups positioned = co_await find_positioned_groups(context.loop, view);
+  if (!positioned.contains(name)) co_return outcome;
   std::set<PartitionId> chosen;
-  for (const OffsetDeletion::Offset& offset : deletion.offsets) chosen.insert(offset.partition_id);
+  for (const OffsetDeletion::Offset& offset : deletion.offsets) {
+    if (offset.result->error == KafkaError::kNone) chosen.insert(offset.partition_id);
+  }
   std::erase_if(positioned[name], [&](const metadata::PartitionPtr& one) { return !chosen.contains(one->id); });
   co_return co_await forget_in_partitions(context, name, positioned[name]);
 }
@@ -370,10 +375,7 @@ io::Flow<> handle_offset_delete(const Context& context, const Caller& caller, co
   each_partition(caller, Operation::kRead, *view, false, request, deletion.response, add);
   const GroupError error = co_await ask_coordinator<GroupError>(context, request.group, &Coordinator::change,
                                                                 std::bind_front(&OffsetDeletion::plan, &deletion));
-  KafkaError code = code_of(error);
-  if (error == GroupError::kGroupIdNotFound) {
-    code = co_await delete_positioned(context, std::string(request.group), deletion);
-  }
+  const KafkaError code = co_await delete_positioned(context, std::string(request.group), deletion, code_of(error));
   respond(code == KafkaError::kNone ? deletion.response : OffsetDeleteResponse{.error = code});
 }
 
