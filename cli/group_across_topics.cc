@@ -100,6 +100,7 @@ ExitStatus describe_group(const GroupTopics& topics, const GroupCommandOptions& 
 std::string shifted_offsets(const OrderedJson& group, std::int64_t shift) {
   std::string offsets;
   for (const OrderedJson& one : group.at("partitions")) {
+    if (!one.value("has_offset", true)) continue;
     const auto offset = one.at("offset").get<std::int64_t>();
     const std::int64_t moved =
         offset + std::clamp(shift, -offset, std::max<std::int64_t>(one.at("end").get<std::int64_t>() - offset, 0));
@@ -170,6 +171,10 @@ ExitStatus print_resets(const OrderedJson& resets, const GroupCommandOptions& op
       is_whole = is_whole && !one.contains("problem");
       const bool had_offset = one.value("has_offset", true);
       if (!had_offset && !one.contains("problem")) ++first_offsets;
+      if (!options.shift && one.contains("asked")) {
+        print_error(fmt::format("{} is before the start of partition {}, which is {}", cell_of(one, "asked"),
+                                cell_of(one, "partition"), cell_of(one, "to")));
+      }
       if (options.shift && one.contains("to")) {
         cut_short += one.at("to").get<std::int64_t>() - one.at("from").get<std::int64_t>() != *options.shift ? 1U : 0U;
       }
@@ -230,9 +235,10 @@ ExitStatus delete_group(client::Connection& connection, const FoundGroup& found,
       return deleted ? report(ExitStatus::kRefused, "some partitions have failed: " + json_line(*deleted))
                      : report(deleted.error(), RequestKind::kOther, topic);
     }
-    changes.push_back({Change::Kind::kDeleted,
-                       fmt::format("group {} in {}", options.group, topic),
-                       {{"offsets", shifted_offsets(group, 0), ""}}});
+    changes.push_back({Change::Kind::kDeleted, fmt::format("group {} in {}", options.group, topic)});
+    if (const std::string offsets = shifted_offsets(group, 0); !offsets.empty()) {
+      changes.back().values.push_back({"offsets", offsets, ""});
+    }
   }
   if (found.is_whole_kafka_group) {
     const auto deleted = call_api(connection, "DELETE", api_path({"groups", options.group}));

@@ -41,11 +41,19 @@ CLI::App* add_group_command(CLI::App& group, GroupCommandOptions& options, Group
 }
 
 /// Returns what is wrong with the text. The node checks a list of offsets, such as 0:12,1:40.
-std::string normalize_reset_target(std::string& text) {
+std::string normalize_position_or_list(std::string& text) {
   if (text.contains(':') && text.find_first_not_of("0123456789:,") == std::string::npos) return {};
   const client::Result<std::string> parsed = parse_position(text);
   if (parsed) text = *parsed;
   return parsed ? std::string() : parsed.error().text;
+}
+
+CLI::Option* add_position_or_list(CLI::App* command, const char* name, std::string& position,
+                                  const std::string& meaning) {
+  return command
+      ->add_option(name, position, meaning + ": " + kPositionHelp + "; or offsets by partition, as in 0:12,1:40")
+      ->type_name("POSITION")
+      ->transform(CLI::Validator(normalize_position_or_list, ""));
 }
 
 void add_setting_flags(CLI::App* command, TopicCommandOptions& options) {
@@ -68,8 +76,9 @@ void add_setting_flags(CLI::App* command, TopicCommandOptions& options) {
 
 void add_trim(CLI::App* trim, TopicCommandOptions& options) {
   auto* former = add_position(trim, "position", options.before, "")->group(kHidden);
-  auto* before = add_position(trim, "--before", options.before, "the first record to keep; latest empties the topic")
-                     ->excludes(former);
+  auto* before =
+      add_position_or_list(trim, "--before", options.before, "the first record to keep; latest empties the topic")
+          ->excludes(former);
   trim->add_option("--partition,-p", options.partition, "only in this partition")->needs(before);
   trim->add_flag("--no-backup", options.skips_backup, "do not wait until the bucket has the records")->needs(before);
   trim->callback([&options, before] {
@@ -93,12 +102,7 @@ void add_group_commands(CLI::App& app, CommandLine& line) {
                     "print a group's offsets, lag and members, in all its topics");
   auto* reset = add_group_command(*group, options, GroupAction::kSeek, "reset",
                                   "move a group whose consumers are stopped; with --topic, also a new one");
-  auto* to = reset
-                 ->add_option("--to", options.position,
-                              std::string("where it goes on: ") + kPositionHelp +
-                                  "; or an offset for each partition, as in 0:12,1:40")
-                 ->type_name("POSITION")
-                 ->transform(CLI::Validator(normalize_reset_target, ""));
+  auto* to = add_position_or_list(reset, "--to", options.position, "where it goes on");
   reset->add_option("--shift", options.shift, "or by how many offsets: 1 skips a record, -10 repeats ten")
       ->excludes(to);
   reset->add_option("--partition,-p", options.partition, "only in this partition");

@@ -8,6 +8,8 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
+#include <system_error>
 #include <unistd.h>
 #include <vector>
 
@@ -33,6 +35,18 @@ bool is_in_the_future(std::string_view position) {
 }
 
 bool is_offset(const std::string& position) { return position.find_first_not_of("0123456789") == std::string::npos; }
+
+/// Whether the position applies to the partition. A list such as 0:12,1:40 applies only to those that it names.
+bool applies_to(std::string_view position, std::uint32_t partition) {
+  if (!position.contains(':')) return true;
+  while (!position.empty()) {
+    std::uint32_t named = 0;
+    const auto parsed = std::from_chars(position.data(), position.data() + position.size(), named);
+    if (parsed.ec == std::errc() && named == partition) return true;
+    position.remove_prefix(std::min(position.find(','), position.size() - 1) + 1);
+  }
+  return false;
+}
 
 /// `topic trim TOPIC POSITION` of earlier versions: whole segments of one partition.
 ExitStatus trim_segments(client::Connection& connection, const TopicCommandOptions& options) {
@@ -90,6 +104,10 @@ ExitStatus trim_exactly(client::Connection& connection, const TopicCommandOption
   if (partitions.size() > 1 && is_offset(options.before)) {
     return report(ExitStatus::kUsage, "an offset belongs to one partition: choose it with --partition");
   }
+  std::erase_if(partitions.get_ref<OrderedJson::array_t&>(), [&](const OrderedJson& one) {
+    return !applies_to(options.before, one.at("partition").get<std::uint32_t>());
+  });
+  if (partitions.empty()) return report(ExitStatus::kUsage, "--before has no offset for any of the partitions");
   const auto trim = [&](const OrderedJson& partition, bool dry_run) {
     // Records that come while the user is asked are not among those that were counted.
     const bool has_end = options.before == "latest" && !partition.at("end").is_null();

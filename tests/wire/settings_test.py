@@ -243,6 +243,36 @@ class GroupNames(SettingsCase, VersionsCase):
         self.assertEqual((states(), self.offsets(node), self.rows(node), delete()), (({}, ["Dead", "Dead"]), {}, [], [69, 69]))
         self.assertRegex(self.cli(node, "group", "describe", "reader"), r"lag +23\n")
 
+    def test_offsets_before_the_start_and_a_positioned_group_whose_consumer_has_left(self):
+        node = self.start("--http-api=full")
+        self.cli(node, "topic", "create", "t", "partitions=3")
+        for partition in range(3):
+            self.fill(node, f"t#{partition}", 10)
+        client = self.client(node.kafka_port)
+        one = {"Name": "t", "Partitions": [{"PartitionIndex": 0, "CommittedOffset": 1}]}
+        client.ask("OffsetCommit", 7, {"GroupId": "late", "GenerationIdOrMemberEpoch": -1, "Topics": [one]})
+        for wrong in ("0:4,3:1", "7:1", "0:4,1:11", "0:4,1"):
+            self.assertNotEqual(self.try_cli(node, "topic", "trim", "t", "--before", wrong, "--yes").returncode, 0, wrong)
+        self.assertNotIn("partition 1", self.cli(node, "topic", "trim", "t", "--before", "0:3,2:5", "--yes"))
+        self.assertRegex(self.cli(node, "group", "list"), r"late +t +kafka +0 +7\n")
+        self.assertRegex(self.cli(node, "group", "describe", "late"), r"t +0 +1 +10 +7\n")
+        self.assertIn("1 is before the start of partition 0, which is 3",
+                      self.try_cli(node, "group", "reset", "late", "-p", "0", "--to", "1").stderr)
+        self.cli(node, "group", "reset", "late", "--to", "0:4,1:9")
+        self.assertIn("0:4,1:9", self.cli(node, "group", "delete", "late"))
+
+        for has_consumer in (False, True):
+            said = self.try_cli(node, "group", "reset", "billing", "-t", "t", "--to", "0:4,2:2").stderr
+            self.assertRegex(said, r"^.*2 is before the start of partition 2, which is 5\n$")
+            if has_consumer:
+                self.member(node, "t").close()
+                until(lambda: not re.search(r"members +1", self.cli(node, "group", "describe", "billing")), "the consumer has left")
+            self.assertEqual(self.offsets(node), {("t", 0): 4, ("t", 2): 5})
+            one = {"GroupId": "billing", "Topics": [{"Name": "t", "Partitions": [{"PartitionIndex": 2}]}]}
+            self.assertEqual((client.ask("OffsetDelete", 0, one)["ErrorCode"], self.offsets(node)), (0, {("t", 0): 4}))
+            http(node, "DELETE", "/v1/groups/billing")
+            self.assertEqual((self.offsets(node), self.rows(node), client.ask("ListGroups", 4, {})["Groups"]), ({}, [], []))
+
     def test_a_reset_moves_the_consumer_group_in_a_topic_that_it_has_not_read(self):
         node = self.start()
         for topic in ("t", "stock", "early", "audit"):

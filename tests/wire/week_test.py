@@ -127,7 +127,9 @@ class Week(NodeCase):
         self.assertRegex(self.say("group describe billing"), r"(?s)lag +26\n.*orders +0 +- +10 +10\n")
         self.assertIn("billing has not read 26 of them", self.say("topic alter orders retention.ms=0 --dry-run"))
         self.assertIn("with --partition", self.try_cli(self.one, *"group reset billing --to 5".split()).stderr)
-        self.assertIn("0:0,1:4,2:0", self.say("group delete billing"))
+        self.assertRegex(self.say("group delete billing"), r" 1:4\b(?!,)")
+        self.say("group reset billing --topic orders --to 1:4")
+        self.assertRegex(self.say("group describe billing"), r"orders +0 +- .*\norders +1 +4 .*\norders +2 +- ")
         self.say("group reset billing --topic orders --to 0:0,1:4,2:0")
         self.assertEqual(self.offsets("billing"), {("orders", 0): 0, ("orders", 1): 4, ("orders", 2): 0})
 
