@@ -154,13 +154,12 @@ class LineProducer {
     return true;
   }
 
-  /// Once for each cause. A script gets the warnings in the JSON summary, which must be all of stderr,
-  /// unless --json seems to be mistaken for --format json.
+  /// Once for each cause. A script gets the warnings in the JSON summary, which must be all of stderr.
   void warn(std::string_view cause) {
     const auto [warning, is_new] = warnings_.try_emplace(cause);
     if (!is_new) return;
     warning->second = fmt::format("line {} {}", input_.line_number(), cause);
-    if (is_parsed_stderr(options_) && !(options_.has_json_flag && cause == kLooksLikeRecord)) return;
+    if (is_parsed_stderr(options_)) return;
     progress_.clear();
     print_error(warning->second);
   }

@@ -32,7 +32,6 @@ struct ProduceOptions {
   bool nulls = false;                  ///< empty values are stored as null
   bool json = false;                   ///< each line is a record as JSON (json_lines.h)
   bool has_format = false;             ///< --format was given, so text is meant even if it looks like JSON
-  bool has_json_flag = false;          ///< the older --json was given, which is easily taken for --format json
   bool new_times = false;              ///< with `json`: the timestamps of the lines are ignored
   std::optional<std::string> key{};    ///< of lines that have none
   std::vector<std::string> headers{};  ///< "NAME=VALUE", added to each record

@@ -116,7 +116,6 @@ void add_produce(CLI::App& app, CommandLine& line) {
   auto* produce = app.add_subcommand("produce", "write every line of stdin as a record");
   produce->callback([&line, produce] {
     line.produce.has_format = produce->count("--format") > 0;
-    line.produce.has_json_flag = produce->count("--json") > 0;
     line.command = Command::kProduce;
     line.produce.topic = line.topic;
     if (line.produce.json && (line.produce.nulls || !line.produce.key_separator.empty())) {

@@ -139,9 +139,7 @@ class Copies(RecordCase):
             self.cli(self.one, "produce", topic, "--format", "json", stdin=given)
             self.assertEqual({each[0]: partition for partition in range(count) for each in self.read(topic, partition)},
                              {key: java_partition(key, count) for key in keys})
-        warning, = json.loads(self.try_cli(self.one, "produce", "from", "--summary-json", stdin=lines).stderr)["warnings"]
-        said, summary = self.try_cli(self.one, "produce", "from", "--json", stdin='{"key":"a","value":"x"}\n').stderr.splitlines()
-        self.assertEqual((said, json.loads(summary)["warnings"]), ("walrus-cli: " + warning, [warning]))
+        warning, = json.loads(self.try_cli(self.one, "produce", "from", "--json", stdin=lines).stderr)["warnings"]
         self.assertEqual(json.loads(self.try_cli(self.one, "produce", "fresh", "--json", stdin="v\n").stderr)["records"], 1)
         self.assertIn("created the topic form,", self.try_cli(self.one, "produce", "form", stdin="v\n").stderr)
         self.assertNotIn("created", self.try_cli(self.one, "produce", "form", stdin="v\n").stderr)
