@@ -22,6 +22,9 @@ std::string why_checkpoint_is_late(const metadata::View& view, const metadata::T
       return fmt::format("its partition {} is unavailable", index);
     }
   }
+  if (const auto id = metadata::hold_on_deletion(view, topic).open_transaction) {
+    return fmt::format("the transaction of {} is still open, and may commit records", *id);
+  }
   const std::string error = metadata::bucket_error(view);
   return error.empty() ? "the checkpoint is not complete yet" : error;
 }

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <cstdint>
 #include <memory>
 #include <set>
 #include <string>
@@ -14,6 +16,7 @@
 #include "base/log.h"
 #include "metadata/state/backup/saved_deletions.h"
 #include "metadata/state/cluster_state.h"
+#include "metadata/state/transactions/transactions.h"
 
 namespace walrus::backup {
 namespace {
@@ -79,12 +82,32 @@ io::Flow<Status> mend_torn(const Context& context, CheckpointPtr checkpoint, std
 
 using SavedDeletions = std::vector<std::pair<std::string, metadata::Command>>;
 
-/// The deletions that need not wait for the partitions of other topics. The controller waits for a complete checkpoint.
-SavedDeletions deletions_saved_by(const metadata::StoredCheckpoint& partial, const metadata::View& view) {
+/// As DeletionHold::open_transaction, for the `state` of a checkpoint.
+bool had_open_transaction(const metadata::Snapshot& state, const metadata::View& view,
+                          const metadata::Snapshot::Topic& topic) {
+  const auto is_of_topic = [&](std::uint64_t id) {
+    const metadata::PartitionPtr partition = view.find_partition(PartitionId(id));
+    return partition && partition->topic->id.value() == topic.id();
+  };
+  return std::ranges::any_of(state.transactional_ids(), [&](const metadata::Snapshot::TransactionalId& id) {
+    if (id.unfinished().empty() || id.begun() > topic.deleted_at()) return false;
+    const metadata::Snapshot::Transaction& last = *id.unfinished().rbegin();
+    return last.outcome() == std::to_underlying(metadata::Outcome::kNone) &&
+           std::ranges::any_of(last.partitions(), is_of_topic);
+  });
+}
+
+/// The deletions that this checkpoint has all records of, but that the controller would not complete: it waits for a
+/// complete checkpoint, after which no transaction has ended in the topic.
+SavedDeletions deletions_saved_by(const metadata::StoredCheckpoint& checkpoint, bool is_complete,
+                                  const metadata::View& view) {
   SavedDeletions saved;
-  for (const metadata::Snapshot::Topic& topic : partial.state().topics()) {
-    if (topic.deleted_at() == 0 || is_behind_in(partial, topic.id())) continue;
-    saved.emplace_back(topic.name(), metadata::completed_deletion(view, PartitionId(topic.id()), topic.deleted_at()));
+  for (const metadata::Snapshot::Topic& topic : checkpoint.state().topics()) {
+    if (topic.deleted_at() == 0 || is_behind_in(checkpoint, topic.id())) continue;
+    const metadata::TopicPtr live = view.find_topic(PartitionId(topic.id()));
+    if (!live || had_open_transaction(checkpoint.state(), view, topic)) continue;
+    if (is_complete && metadata::hold_on_deletion(view, *live).checkpoint_after == topic.deleted_at()) continue;
+    saved.emplace_back(topic.name(), metadata::completed_deletion(view, live->id, topic.deleted_at()));
   }
   return saved;
 }
@@ -106,15 +129,14 @@ io::Flow<Status> complete_checkpoint(const Context& context, metadata::Version v
                             .time_ms = began_ms,
                             .passed_ms = state.passed_ms(),
                             .complete = progress.behind == 0};
-  const SavedDeletions saved =
-      name.complete ? SavedDeletions() : deletions_saved_by(*checkpoint, *context.metadata.view());
+  const SavedDeletions saved = deletions_saved_by(*checkpoint, name.complete, *context.metadata.view());
   std::string bytes =
       co_await context.bucket.compute([last = std::move(checkpoint)] { return encode_checkpoint(*last); });
   WALRUS_CO_TRY(co_await context.bucket.put(name.key(), std::move(bytes)));
-  if (name.complete) co_return Status();
   for (const auto& [topic, deletion] : saved) {
     if (co_await metadata::await_proposal(context.metadata, deletion)) log::info("{}", metadata::deletion_text(topic));
   }
+  if (name.complete) co_return Status();
   co_return fail(ErrorCode::kTimedOut, fmt::format("it is partial: {} partitions are not uploaded yet, such as {}",
                                                    progress.behind, name_of(context, progress.example)));
 }

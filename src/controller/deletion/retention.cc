@@ -103,6 +103,10 @@ std::string trim_text(const metadata::PartitionInfo& partition, const metadata::
 
 bool needs_checkpoint_request(const metadata::View& view, const metadata::PartitionInfo& partition,
                               const PassedTime& time) {
+  if (partition.topic->deleted_at != 0 && partition.index == 0 && metadata::why_nothing_waits(view).empty()) {
+    const metadata::DeletionHold hold = metadata::hold_on_deletion(view, *partition.topic);
+    if (!hold.open_transaction && view.backup().state.last_requested() < hold.checkpoint_after) return true;
+  }
   if (!metadata::retention_awaits_checkpoints(view, *partition.topic)) return false;
   if (partition.topic->options.compacted && partition.topic->options_version > view.backup().state.last_complete()) {
     return view.backup().state.last_requested() < partition.topic->options_version;

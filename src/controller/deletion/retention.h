@@ -26,8 +26,8 @@ std::optional<metadata::Command> plan_trim(const metadata::View& view, const met
 /// For the log: which offsets the trim deletes. Empty if it deletes no records.
 std::string trim_text(const metadata::PartitionInfo& partition, const metadata::TrimTopic& trim);
 
-/// Records from before a change of the settings wait for a checkpoint that nobody has requested. Later records wait for
-/// the regular checkpoints.
+/// A deletion, or records from before a change of the settings, wait for a checkpoint that nobody has requested. Later
+/// records wait for the regular checkpoints.
 bool needs_checkpoint_request(const metadata::View& view, const metadata::PartitionInfo& partition,
                               const PassedTime& time);
 

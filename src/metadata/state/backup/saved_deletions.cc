@@ -2,9 +2,13 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <cstdint>
+
 #include "metadata/state/backup/backup.h"
 #include "metadata/state/backup/backup_claims.h"
 #include "metadata/state/nodes/full_disks.h"
+#include "metadata/state/transactions/transactions.h"
 
 namespace walrus::metadata {
 
@@ -27,8 +31,27 @@ bool is_newer_than_checkpoint(const View& view, const PartitionInfo& partition, 
   return partition.after(sealed).opened().value() > view.backup().state.last_complete();
 }
 
+DeletionHold hold_on_deletion(const View& view, const TopicInfo& topic) {
+  DeletionHold hold{.checkpoint_after = topic.deleted_at};
+  for (std::uint32_t index = 0; index < topic.partitions; ++index) {
+    const PartitionTransactionsPtr own = view.transactions().partitions.find(view.find_partition(topic, index)->id);
+    if (!own) continue;
+    hold.checkpoint_after = std::max(hold.checkpoint_after, own->settled);
+    for (const ListedTransaction& each : own->listed) {
+      // A transaction that began later cannot have written to the topic.
+      if (each.open() && view.transactions().ids.find(*each.transactional_id)->begun < topic.deleted_at) {
+        hold.open_transaction = *each.transactional_id;
+      }
+    }
+  }
+  return hold;
+}
+
 bool deletion_awaits_checkpoint(const View& view, const TopicInfo& topic) {
-  if (topic.deleted_at != 0 && view.backup().state.last_complete() > topic.deleted_at) return false;
+  if (topic.deleted_at != 0) {
+    const DeletionHold hold = hold_on_deletion(view, topic);
+    if (!hold.open_transaction && view.backup().state.last_complete() > hold.checkpoint_after) return false;
+  }
   return why_nothing_waits(view).empty();
 }
 

@@ -2,6 +2,7 @@
 // that while a disk or the bucket is full. Pure; any thread.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -18,6 +19,14 @@ std::string_view why_nothing_waits(const View& view);
 bool retention_awaits_checkpoints(const View& view, const TopicInfo& topic);
 /// No complete checkpoint has begun since this segment was sealed.
 bool is_newer_than_checkpoint(const View& view, const PartitionInfo& partition, const SegmentInfo& sealed);
+
+/// What a deletion that has begun waits for. A restore aborts the transactions that were open at its checkpoint, so one
+/// that can still commit records of the topic must end first.
+struct DeletionHold {
+  Version checkpoint_after = 0;                      ///< the checkpoint must begin after this Raft index
+  std::optional<std::string> open_transaction = {};  ///< its transactional id
+};
+DeletionHold hold_on_deletion(const View& view, const TopicInfo& topic);
 
 /// The topic is not to be deleted before a checkpoint has all its records. That includes those of an unavailable
 /// partition, whose node may come back.
