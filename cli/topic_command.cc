@@ -149,7 +149,10 @@ ExitStatus print_restored(std::string_view reply, const TopicCommandOptions& opt
   std::string records;
   std::string offsets;
   std::string until;
+  std::string counted;
   for (auto word = protocol::take_word(words); !word.empty(); word = protocol::take_word(words)) {
+    if (word == "transactional")
+      counted = "\nThe count includes aborted records, and the markers that end transactions.";
     if (word == "partial") checkpoint += " partial";
     if (word.starts_with("prepended=")) prepended = word.substr(word.find('=') + 1);
     if (word.starts_with("until=")) until = word.substr(word.find('=') + 1);
@@ -170,9 +173,9 @@ ExitStatus print_restored(std::string_view reply, const TopicCommandOptions& opt
   if (!records.empty()) size = fmt::format("\n{} has {} records", name, records);
   if (!offsets.empty()) size = fmt::format("\n{} has what compaction has left of {} records", name, offsets);
   if (!until.empty()) checkpoint += ", with the later records up to " + until;
-  if (prepended.empty()) return print_reply("restored as of " + checkpoint + size);
-  return print_reply(
-      fmt::format("restored {} records at the start of {}, which keeps all its later ones", prepended, name));
+  if (prepended.empty()) return print_reply("restored as of " + checkpoint + size + counted);
+  return print_reply(fmt::format("restored {} records at the start of {}, which keeps all its later ones{}", prepended,
+                                 name, counted));
 }
 
 ExitStatus restore(client::Connection& connection, const TopicCommandOptions& options) {

@@ -9,6 +9,7 @@ import time
 import confluent_kafka
 from bucket_case import DirectoryCase, kcat, put, slowly
 from kafka_port import DeleteRecords, KafkaPort
+from node_case import WALRUS_CLI
 from nodes import Client
 
 
@@ -69,7 +70,9 @@ class Restores(DirectoryCase):
         self.assertEqual(kcat(self.server, copy), [str(number) for number in range(60)])
 
         forced = re.search(r"the one of (\S+Z)", advice)[1]
-        self.assertIn("had been compacted", self.restore("t", "--at", forced, "--as", "z").stderr)
+        advice = self.restore("t", "--at", forced, "--as", "z", "--with-later-records").stderr
+        self.assertIn("z is compacted", advice)
+        self.assertEqual(len(kcat(self.server, self.follow(advice))), 60)
         self.do("topic", "create", "u", "segment_entries=5")
         put(self.server, "u", range(3))
         self.do("topic", "alter", "u", "cleanup.policy=compact")
@@ -177,7 +180,7 @@ class Restores(DirectoryCase):
         self.do("topic", "delete", "t", "--yes")
         done = self.restore("t")
         self.assertIn("\nt has 3 records\n", done.stdout)
-        self.assertRegex(done.stderr, "lost its first 17 offsets .* An earlier --at, with --as")
+        self.assertRegex(done.stderr, "lost its first 17 offsets .*\n.*earlier checkpoints have more")
         self.assertEqual(Client([self.server]).values(self.follow(done.stderr)), list(range(20)))
         self.assertIn("with --as", self.restore("t", "--at", self.checkpoint(), code=1).stderr)
 
@@ -195,11 +198,29 @@ class Restores(DirectoryCase):
         put(self.server, "t", range(30, 33))
         self.do("topic", "delete", "t", "--yes")
         self.checkpoint()
-        copies = [shlex.split(command) for command in re.findall("walrus-cli topic restore (.*)", self.restore("t").stderr)]
-        self.assertIn("with the later records up to", [self.restore(*words) for words in copies][1].stdout)
-        self.assertEqual([list(map(int, kcat(self.server, words[words.index("--as") + 1], "-p", "0"))) for words in copies],
-                         [[30, 31, 32], list(range(33))])
-        self.assertEqual(Client([self.server]).values("t-2#1"), list(range(5)))
+        command, = re.findall("walrus-cli topic restore (.*)", self.restore("t").stderr)
+        self.assertIn("with the later records up to", self.restore(*shlex.split(command)).stdout)
+        self.assertEqual([Client([self.server]).values(name) for name in ("t-2", "t-2#1")], [list(range(33)), list(range(5))])
+
+    def test_a_transaction_that_commits_during_the_deletion_comes_back_committed(self):
+        producer = confluent_kafka.Producer({"bootstrap.servers": f"127.0.0.1:{self.server.kafka_port}", "transactional.id": "tx"})
+        producer.init_transactions(30)
+        producer.begin_transaction()
+        producer.produce("t", "1")
+        producer.flush(30)
+        during = self.checkpoint()
+        address = f"127.0.0.1:{self.server.port}"
+        deletion = self.enterContext(subprocess.Popen([WALRUS_CLI, "--addr", address, "topic", "delete", "t", "--yes"]))
+        self.addCleanup(deletion.kill)
+        slowly(lambda: self.state().get("being_deleted"), "the deletion begins")
+        self.checkpoint()
+        self.checkpoint()
+        self.assertTrue(self.state()["being_deleted"])
+        producer.commit_transaction(30)
+        self.assertEqual(deletion.wait(30), 0)
+        self.assertIn("markers that end transactions", self.restore("t").stdout)
+        self.assertEqual(kcat(self.server, "t", "-X", "isolation.level=read_committed"), ["1"])
+        self.assertIn("aborted in the restored topic: tx", self.restore("t", "--at", during, "--as", "x").stderr)
 
     def test_records_that_no_checkpoint_has_end_a_copy_and_are_named(self):
         put(self.server, "t", range(10))

@@ -14,6 +14,7 @@
 #include "metadata/state/partitions/resolved_settings.h"
 #include "metadata/state/partitions/topic_settings.h"
 #include "metadata/state/partitions/topic_table.h"
+#include "metadata/state/transactions/transactions.h"
 
 namespace walrus::backup {
 namespace {
@@ -50,8 +51,11 @@ bool awaits_compaction(const Snapshot& content) {
 TopicConfigs keeping_settings(const RestoreAdvice& advice, const Snapshot& content, bool in_place) {
   TopicConfigs settings;
   for (const auto& name : exceeded_limits(content, advice.view, in_place, advice.now_ms)) settings[name] = "-1";
-  if (!in_place && awaits_compaction(content) && !advice.request.settings.set.contains("cleanup.policy")) {
+  const bool compacts =
+      advice.request.with_later_records ? content.topics(0).settings().compacted() : awaits_compaction(content);
+  if (!in_place && compacts && !advice.request.settings.set.contains("cleanup.policy")) {
     settings["cleanup.policy"] = "delete";
+    if (!advice.request.settings.set.contains("retention.ms")) settings["retention.ms"] = "-1";
   }
   return settings;
 }
@@ -168,7 +172,7 @@ std::string RestoreAdvice::joining_command(Snapshot content, std::string_view ch
 }
 
 std::string RestoreAdvice::loss_warning(const Snapshot& content, std::string_view checkpoint, bool in_place,
-                                        bool is_second) const {
+                                        OtherCopy other) const {
   const TopicConfigs settings = keeping_settings(*this, content, in_place);
   if (settings.empty()) return {};
   const std::string& name = request.new_name.empty() ? request.topic : request.new_name;
@@ -176,22 +180,38 @@ std::string RestoreAdvice::loss_warning(const Snapshot& content, std::string_vie
       settings.contains("cleanup.policy")
           ? fmt::format("the topic {} is compacted, and will keep only the newest record of each key", name)
           : fmt::format("the retention of {} is likely to delete the oldest restored records again", name);
+  if (other == OtherCopy::kWithMore) return "\n" + cause;
   if (!in_place) {
-    return fmt::format("\n{}. For a copy that keeps all: {}", cause, copy_command(content, checkpoint, is_second));
+    return fmt::format("\n{}. For a copy that keeps them: {}", cause,
+                       copy_command(content, checkpoint, other == OtherCopy::kWithRest));
   }
   return fmt::format("\n{}. To keep them: {}{} && {} --at {}", cause, topic_command("alter", name),
                      setting_words(settings), topic_command("restore", name), checkpoint);
 }
 
-std::string RestoreAdvice::earlier_loss(const Snapshot& content) const {
+std::string RestoreAdvice::earlier_loss(const Snapshot& content, OtherCopy other) const {
   std::uint64_t trimmed = 0;
   for (const Snapshot::Topic& partition : content.topics()) trimmed += partition.first_kept();
   if (trimmed == 0 && !was_compacted(content)) return {};
+  const bool offers_earlier = other == OtherCopy::kWithMore && request.at_ms == 0;
   return fmt::format(
-      "\nby that checkpoint, {} {}. An earlier --at, with --as and --with-later-records, may have the records",
-      request.topic,
-      trimmed > 0 ? fmt::format("had lost its first {} offsets to retention or a trim", trimmed)
-                  : "had been compacted");
+      "\nby that checkpoint, {} {}{}", request.topic,
+      trimmed > 0 ? fmt::format("had lost its first {} offsets to retention or a trim", trimmed) : "had been compacted",
+      offers_earlier ? "" : ". An earlier --at, with --as and --with-later-records, may have the records");
+}
+
+std::string aborted_transactions(const Snapshot& content) {
+  std::vector<std::string> ids;
+  for (const Snapshot::TransactionalId& id : content.transactional_ids()) {
+    const auto is_aborted = [](const auto& one) {
+      return one.outcome() == std::to_underlying(metadata::Outcome::kAbort);
+    };
+    if (std::ranges::any_of(id.unfinished(), is_aborted)) ids.push_back(id.producer().transactional_id());
+  }
+  if (ids.empty()) return {};
+  return "\nthe transactions of these ids had not committed by that checkpoint, and are aborted in the restored "
+         "topic: " +
+         short_list(ids);
 }
 
 std::string RestoreAdvice::group_warnings(const Snapshot& content, const metadata::View& after) const {

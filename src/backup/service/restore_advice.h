@@ -16,6 +16,13 @@ namespace walrus::backup {
 /// Gives the topic the settings of the request. Fails as an alteration does.
 Status change_settings(metadata::Snapshot& content, const metadata::View& view, const admin::TopicRestore& request);
 
+/// The copy whose command the reply has, apart from its warnings about the topic's settings.
+enum class OtherCopy : std::uint8_t {
+  kNone,
+  kWithMore,  ///< it has the restored records, and more
+  kWithRest,  ///< it has the records that follow the restored ones
+};
+
 struct RestoreAdvice {
   const metadata::View& view;
   const admin::TopicRestore& request;
@@ -28,13 +35,15 @@ struct RestoreAdvice {
   std::string joining_command(metadata::Snapshot content, std::string_view checkpoint) const;
   /// A line, after a line break, if the topic's own settings will delete restored records.
   std::string loss_warning(const metadata::Snapshot& content, std::string_view checkpoint, bool in_place,
-                           bool is_second) const;
+                           OtherCopy other) const;
   /// A line, after a line break, if the topic that is created had lost records before its checkpoint.
-  std::string earlier_loss(const metadata::Snapshot& content) const;
+  std::string earlier_loss(const metadata::Snapshot& content, OtherCopy other) const;
   /// After a restore in place, lines about the groups that went back, and about those that may have skipped records.
   std::string group_warnings(const metadata::Snapshot& content, const metadata::View& after) const;
 };
 
+/// A line, after a line break, if the topic that is created aborts transactions.
+std::string aborted_transactions(const metadata::Snapshot& content);
 /// Why `later` does not continue `earlier`, for people.
 std::string gap_between(const metadata::Snapshot& earlier, const metadata::Snapshot& later);
 /// The first few items, with commas, and the number of the others.

@@ -29,8 +29,8 @@ void keep_partitions(Snapshot::Transaction& transaction, const std::set<std::uin
   }
 }
 
-std::unexpected<Error> needs_new_name(const std::string& why) {
-  return fail(ErrorCode::kRefused, why + ": restore it under another name, with --as");
+std::unexpected<Error> needs_new_name(const std::string& why, const std::string& more_flags = {}) {
+  return fail(ErrorCode::kRefused, why + ": restore it under another name, with --as" + more_flags);
 }
 
 /// Whether a transaction that began before `segment` was unfinished. The checkpoint does not know how it has ended.
@@ -196,7 +196,7 @@ Status keep_trimmed(Snapshot& content, const metadata::View& view) {
     const metadata::PartitionPtr now = view.find_partition(PartitionId(then.id()));
     if (!now) return needs_new_name("another topic has its name now");
     if (now->cleaning != metadata::never_cleaned()) {
-      return needs_new_name("it is compacted, and deleted keys could come back");
+      return needs_new_name("it is compacted, and deleted keys could come back", " and --with-later-records");
     }
     const metadata::SegmentInfo& front = now->segments.front();
     any = any || Offset(then.first_kept()) < now->start();

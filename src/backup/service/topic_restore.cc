@@ -123,18 +123,28 @@ io::Flow<Result<SavedTopic>> close_gap(const Context& context, Checkpoints names
 
 struct RestoredContent {
   SavedTopic found;
-  std::string until = {};   ///< the word of the reply for the last checkpoint that was joined
-  std::string others = {};  ///< lines about records that other checkpoints have
+  std::string until = {};             ///< the word of the reply for the last checkpoint that was joined
+  std::string others = {};            ///< lines about records that other checkpoints have
+  OtherCopy copy = OtherCopy::kNone;  ///< the one that they offer
 };
 
 io::Flow<Result<RestoredContent>> with_later_records(const Context& context, Checkpoints names,
                                                      const RestoreAdvice& advice, SavedTopic found) {
   const metadata::Version first = found.checkpoint.version;
+  // The time that was given may be after the slip.
+  const bool was_changed = found.content.topics(0).options_version() > found.id().value();
+  std::string older;
+  if (was_changed) older = co_await tell_of_older(context, names, advice, found);
   WALRUS_CO_ASSIGN(const SavedTopic newest, co_await find_newest(context, between(names, first), found));
   WALRUS_CO_ASSIGN(JoinedTopic joined,
                    co_await join_later(context, between(names, first, newest.checkpoint.version), std::move(found)));
   RestoredContent content{.found = std::move(joined.saved), .until = " until=" + time_text(joined.until.time_ms)};
+  if (!older.empty()) {
+    content.others = std::move(older);
+    content.copy = OtherCopy::kWithMore;
+  }
   if (const std::optional<SavedTopic>& rest = joined.after_gap) {
+    content.copy = OtherCopy::kWithRest;
     const std::string time = time_text(rest->checkpoint.time_ms);
     content.others =
         fmt::format("\nthe copy ends before the checkpoint of {}, since {}. For a copy with the rest: {}", time,
@@ -162,7 +172,8 @@ io::Flow<Result<RestoredContent>> gather_content(const Context& context, Checkpo
   } else if (!request.names_checkpoint) {
     others = co_await tell_of_newer(context, names, advice, found);
   }
-  co_return RestoredContent{.found = std::move(found), .others = std::move(others)};
+  const OtherCopy copy = others.empty() ? OtherCopy::kNone : OtherCopy::kWithMore;
+  co_return RestoredContent{.found = std::move(found), .others = std::move(others), .copy = copy};
 }
 
 Status check_restorable(const metadata::View& view, const metadata::TopicInfo& topic, const TopicRestore& request) {
@@ -245,15 +256,17 @@ io::Flow<Result<std::string>> restore_from_checkpoint(const Context& context, me
   std::string reply = time + gathered.until;
   if (existing) reply += fmt::format(" prepended={}", count_prepended(content, *view));
   if (!existing) reply += fmt::format(" {}={}", was_compacted(content) ? "offsets" : "records", count_offsets(content));
+  if (!content.aborts().empty()) reply += " transactional";
   const bool is_partial = !existing && !found.short_partitions.empty();
   if (is_partial) reply += " partial";
   if (!exceeded_limits(content, *view, topic.in_place(), advice.now_ms).empty()) reply += " beyond-retention";
   if (is_partial) {
     reply += "\nthe checkpoint may lack the newest records of these partitions: " + short_list(found.short_partitions);
   }
-  if (existing) reply += advice.group_warnings(content, *context.metadata.view());
-  if (!existing && !request.with_later_records) reply += advice.earlier_loss(content);
-  co_return reply + advice.loss_warning(content, time, topic.in_place(), !others.empty()) + others;
+  if (!existing) reply += aborted_transactions(content);
+  if (!existing && !request.with_later_records) reply += advice.earlier_loss(content, gathered.copy);
+  reply += advice.loss_warning(content, time, topic.in_place(), gathered.copy);
+  co_return reply + (existing ? advice.group_warnings(content, *context.metadata.view()) : others);
 }
 
 }  // namespace
