@@ -127,7 +127,8 @@ Status plan_first_settings(const metadata::View& view, const TopicChange& change
   WALRUS_ASSIGN(const ConfigChange all, change.with_aliased());
   metadata::TopicInfo topic{.at_creation = defaults.options()};
   WALRUS_ASSIGN(topic.configs, checked_configs(all.set, create.replicas(), change.aliased, metadata::has_bucket(view)));
-  if (takes_largest_batches) {
+  const metadata::TopicConfigsPtr& chosen_defaults = view.cluster_defaults();
+  if (takes_largest_batches && !(chosen_defaults && chosen_defaults->contains("max.message.bytes"))) {
     topic.configs.emplace("max.message.bytes", std::to_string(limits::kMaxDecompressedBatchBytes));
   }
   metadata::resolve_settings(topic);

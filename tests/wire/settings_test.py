@@ -49,6 +49,9 @@ class Settings(SettingsCase):
                          [("50", "topic"), ("-1", "cluster"), ("5000000", "creation"), ("0", "default")])
         self.cli(node, "defaults", "retention.bytes=")
         self.assertEqual(self.settings(node, "t")["retention.bytes"], ("9000000", "creation"))
+        self.cli(node, "defaults", "max.message.bytes=100000")
+        self.cli(node, "topic", "create", "later")
+        self.assertEqual(self.settings(node, "later")["max.message.bytes"], ("100000", "cluster"))
 
     def test_the_values_of_an_earlier_level_stay(self):
         node = self.start("--max-metadata-level", "9", "--default-retention-ms", "5000000")
