@@ -1,5 +1,6 @@
 // A cursor, a work queue, or a consumer group or share group of Kafka clients: in all its topics, and in one.
-import { api } from "../api/client";
+import { useEffect, useState } from "react";
+import { api, get, refresh } from "../api/client";
 import type { Group, GroupList, GroupRow } from "../api/types";
 import { useResource } from "../api/use_resource";
 import { Action, Dialog } from "../ui/action";
@@ -19,14 +20,43 @@ const MAX_TOPICS = 1000;
 /** The cursor of GET, of which each topic has its own. */
 const SHARED = "_shared";
 
+/** The list of groups has cached figures. For this long after a reset, those of the partitions' leaders replace them. */
+const FRESH_MS = 12_000;
+const MAX_FRESH_TOPICS = 50;
+
 const twinKind = (group?: Group) => (group?.has_twin ? group.kind : undefined);
+
+/** The group in the topics of its last reset, as the leaders have it, and the confirmation. */
+function useLastReset(name: string, kind?: string) {
+  const [last, setLast] = useState<{ name: string; topics: string[] }>();
+  const [fresh, setFresh] = useState<Group[]>([]);
+  const reset = last?.name === name ? last : undefined;
+  useEffect(() => {
+    if (!reset) return undefined;
+    const running = new AbortController();
+    const ask = (topic: string) => get<Group>(api(["topics", topic, "groups", reset.name], { kind }), running.signal).catch(() => []);
+    void Promise.all(reset.topics.slice(0, MAX_FRESH_TOPICS).map(ask)).then((groups) => running.signal.aborted || setFresh(groups.flat()));
+    const timers = [setTimeout(refresh, FRESH_MS - 1000), setTimeout(() => setLast(undefined), FRESH_MS)];
+    return () => {
+      running.abort();
+      timers.forEach(clearTimeout);
+      setFresh([]);
+    };
+  }, [reset, kind]);
+  const confirmation = reset && <p role="status"><State tone="good">The offsets were reset in {counted(reset.topics.length, "topic")}.</State></p>;
+  return { fresh, confirmation, wasReset: (topics: string[]) => setLast({ name, topics }) };
+}
 
 /** The group's row in each of its topics, by the topic's name. */
 function useTopics(name: string, kind?: string) {
   const { data, error } = useResource<GroupList>(name === SHARED ? null : api(["groups"], { name, sort: "topic", max: MAX_TOPICS }));
   const all = data?.groups.filter((row) => row.topic) ?? [];
-  const rows = all.filter((row) => row.kind === (kind ?? all[0].kind));
-  return { list: data, error, rows, hasTwin: rows.length < all.length, isCut: data !== undefined && data.total > data.groups.length };
+  const { fresh, ...lastReset } = useLastReset(name, kind ?? all[0]?.kind);
+  const rows = all.filter((row) => row.kind === (kind ?? all[0].kind)).map((row): GroupRow => {
+    const { lag_records, lag_seconds, partitions_without_offset } = fresh.find((group) => group.topic === row.topic) ?? row;
+    return { ...row, lag_records, lag_seconds, partitions_without_offset };
+  });
+  return { ...lastReset, list: data, error, rows, hasTwin: rows.length < all.length, isCut: data !== undefined && data.total > data.groups.length };
 }
 
 function Topics({ rows, chosen }: { rows: GroupRow[]; chosen?: string }) {
@@ -40,10 +70,11 @@ function Topics({ rows, chosen }: { rows: GroupRow[]; chosen?: string }) {
 }
 
 export function WholeGroupPage({ name, kind }: { name: string; kind?: string }) {
-  const { list, error, rows, hasTwin, isCut } = useTopics(name, kind);
+  const { list, error, rows, hasTwin, isCut, confirmation, wasReset } = useTopics(name, kind);
   const [group] = rows;
   const times = rows.flatMap((row) => row.lag_seconds ?? []);
-  const reset = (close: () => void) => <ResetOffsets group={group} topics={rows.map((row) => row.topic)} hasTwin={hasTwin} close={close} />;
+  const reset = (close: () => void) =>
+    <ResetOffsets group={group} topics={rows.map((row) => row.topic)} hasTwin={hasTwin} done={wasReset} close={close} />;
   return (
     <>
       <div className="bar">
@@ -52,6 +83,7 @@ export function WholeGroupPage({ name, kind }: { name: string; kind?: string }) 
         {group && !isCut && <Action label="Reset offsets" dialog={reset} />}
       </div>
       <Failure error={error} />
+      {confirmation}
       {!group && (list || name === SHARED) && <div className="empty">No group of this name is listed.</div>}
       {isCut && <p className="warning">Only its first {counted(rows.length, "topic")} are shown and counted. <code>walrus-cli group reset</code> takes all.</p>}
       {group && (
@@ -88,10 +120,10 @@ function Positions({ group }: { group: Group }) {
 export function GroupPage({ topic, name, kind }: { topic: string; name: string; kind?: string }) {
   const path = ["topics", topic, "groups", name];
   const { data: group, error } = useResource<Group>(api(path, { kind }));
-  const { rows, hasTwin, isCut } = useTopics(name, group?.kind ?? kind);
+  const { rows, hasTwin, isCut, confirmation, wasReset } = useTopics(name, group?.kind ?? kind);
   const topics = isCut ? [topic] : [...new Set([topic, ...rows.map((row) => row.topic)])].sort();
   const reset = (close: () => void) =>
-    group && <ResetOffsets group={group} topics={topics} shown={group} hasTwin={hasTwin || Boolean(group.has_twin)} close={close} />;
+    group && <ResetOffsets group={group} topics={topics} shown={group} hasTwin={hasTwin || Boolean(group.has_twin)} done={wasReset} close={close} />;
   const remove = (close: () => void) => (
     <Dialog title={<>Delete <UserText text={name} /></>} verb="Delete" confirm={name} call={{ method: "DELETE", url: api(path, { kind: twinKind(group) }) }}
       cli={["group", "delete", name, "--topic", topic, ...kindWords(twinKind(group))]} done={() => go(topicHref(topic, { tab: "groups" }))} close={close}>
@@ -106,6 +138,7 @@ export function GroupPage({ topic, name, kind }: { topic: string; name: string; 
         {group && <Action label="Delete group" className="danger" dialog={remove} />}
       </div>
       <Failure error={error} />
+      {confirmation}
       {group && (
         <>
           <Facts facts={{

@@ -54,10 +54,12 @@ interface Props {
   shown?: Group;
   /** Whether a group of another kind has this name. */
   hasTwin: boolean;
+  /** Gets the topics in which the group was reset. */
+  done: (topics: string[]) => void;
   close: () => void;
 }
 
-export function ResetOffsets({ group: { name, kind, type }, topics, shown, hasTwin, close }: Props) {
+export function ResetOffsets({ group: { name, kind, type }, topics, shown, hasTwin, done, close }: Props) {
   const [{ to: typed, topic, ...fields }, bind] = useFields({ to: "earliest", topic: shown?.topic ?? "", partition: "" });
   const [to, shownTime] = usePosition(typed);
   const partitions = shown?.topic === topic ? shown.partitions : undefined;
@@ -73,7 +75,7 @@ export function ResetOffsets({ group: { name, kind, type }, topics, shown, hasTw
   return (
     <Dialog title={<>Reset the offsets of <UserText text={name} /></>} verb="Reset" disabled={!effect || lacksTopic} close={close}
       call={{ method: "POST", url: targets[0].url }} perform={targets.length > 1 ? () => seekAll(targets, false) : undefined}
-      cli={["group", "reset", name, ...where, "--to", to, ...kindWords(twinKind)]}>
+      done={() => done(targets.map((target) => target.topic))} cli={["group", "reset", name, ...where, "--to", to, ...kindWords(twinKind)]}>
       <div className="fields">
         <Field label={`To: ${POSITIONS}`}><input {...bind("to")} className="mono" />{shownTime}</Field>
         {topics.length > 1 && (

@@ -64,6 +64,8 @@ class Operations(ConsoleCase):
         page.see("walrus-cli group reset billing --to earliest", "dialog")
         page.submit("Reset")
         self.assertEqual([call(node, "GET", f"topics/{topic}/groups/billing")["lag_records"] for topic in "abc"], [3, 5, 9])
+        page.see("The offsets were reset in 3 topics")
+        page.see_column("Topics", "Lag in records", ["3", "5", "9"])
         page.click("b")
         page.see_column("Partitions", "Lag", ["5"])
         page.see_column("Topics", "Topic", ["a", "b", "c"])
