@@ -8,6 +8,7 @@
 #include <deque>
 #include <iterator>
 #include <system_error>
+#include <unistd.h>
 #include <utility>
 #include <vector>
 
@@ -275,6 +276,9 @@ class Reading {
         if (stop_.requested() || !pause_if_retriable(error_)) return give_up(error_);
       }
       go_to_next_partition();
+    }
+    if (taken_ == 0 && !options_.lines.filter.accepts_all() && ::isatty(STDERR_FILENO) == 1) {
+      print_error("no record matches");
     }
     return lines_.outcome(ExitStatus::kOk);
   }

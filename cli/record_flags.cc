@@ -147,7 +147,8 @@ void add_tail(CLI::App& app, CommandLine& line) {
   auto* tail = add_reading_command(app, line, Command::kTail, options.topic, "tail",
                                    "show, search or follow the records of a topic; moves no group");
   tail->add_option("--last,-n", options.last,
-                   "how many of the last records of each partition; of a search, the last matches, or else all")
+                   "how many of the last records, or matches, per partition; a search without it shows all. --max "
+                   "limits the total")
       ->capture_default_str();
   add_position(tail, "--from", options.from, "where to begin instead");
   auto* until = add_position(tail, "--until", options.until, "before what to end");

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <ctime>
 #include <unistd.h>
 #include <utility>
 
@@ -11,12 +12,16 @@
 #include "cli/api.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
+#include "cli/progress.h"
 #include "record_json/record.h"
 
 namespace walrus::cli {
 namespace {
 
 constexpr std::size_t kMaxReportedCauses = 10;
+constexpr std::size_t kMaxShownKeyBytes = 200;
+constexpr std::size_t kMaxShownValueBytes = 2'000;
+constexpr std::size_t kMaxShownBinaryBytes = 64;
 
 bool headers_fit_an_object(const client::Record& record) {
   std::set<std::string_view> names;
@@ -35,6 +40,25 @@ std::string printable_json(std::string_view json) {
     shown += ends_control || byte == 0x7f ? fmt::format("\\u{:04x}", byte) : std::string(1, c);
   }
   return printable(shown);
+}
+
+std::string cut_for_terminal(std::string_view bytes, std::size_t max_text_bytes) {
+  const bool is_text = is_utf8(bytes) && !bytes.contains('\0');
+  std::size_t end = is_text ? max_text_bytes : kMaxShownBinaryBytes;
+  if (bytes.size() <= end) return std::string(bytes);
+  while (is_text && (static_cast<unsigned char>(bytes[end]) & 0xc0U) == 0x80U) --end;
+  return fmt::format("{}... (cut short: --format json shows all {} bytes)", bytes.substr(0, end),
+                     with_commas(bytes.size()));
+}
+
+/// In the local zone, with its offset.
+std::string time_of_match(std::int64_t timestamp_ms) {
+  const std::time_t seconds = timestamp_ms / 1'000;
+  std::tm local{};
+  if (timestamp_ms <= 0 || ::localtime_r(&seconds, &local) == nullptr) return "no time";
+  std::string text(64, '\0');
+  text.resize(std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S%z", &local));
+  return text;
 }
 
 }  // namespace
@@ -110,6 +134,14 @@ std::optional<std::string_view> RecordLines::line_of(const client::Record& recor
   const std::string_view value = decoded.value                         ? *decoded.value
                                  : options_.nulls && record.null_value ? "NULL"
                                                                        : record.value;
+  if (is_terminal_ && !options_.filter.accepts_all() && options_.key_separator.empty()) {
+    const std::string key =
+        record.key ? "key " + cut_for_terminal(decoded.key.value_or(std::string(*record.key)), kMaxShownKeyBytes)
+                   : "no key";
+    return line_ = printable(fmt::format("partition {}, offset {}, {}, {}: {}", only_partition_.value_or(partition),
+                                         record.offset, time_of_match(static_cast<std::int64_t>(record.timestamp_ms)),
+                                         key, cut_for_terminal(value, kMaxShownValueBytes)));
+  }
   const bool has_key = !options_.key_separator.empty() && record.key;
   if (!has_key && !decoded.value && !is_terminal_) return value;
   line_ = has_key ? decoded.key.value_or(std::string(*record.key)) + options_.key_separator : "";

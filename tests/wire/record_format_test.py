@@ -244,10 +244,15 @@ class Surprises(RecordCase):
         command = [WALRUS_CLI, "--addr", f"127.0.0.1:{self.one.port}"]
         for words in ["tail"], ["consume", "-q"], ["consume", "-q", "--group", "g"]:
             self.assertEqual(shown(*words, "t", "-K", ":"), r"\x0d\xff\xc3:\x1b[2J\xc2\x9b\x7f" + "\té\U0001f9ad")
+        self.assertRegex(shown("tail", "t", "--contains", "é"), r"^partition 0, offset 0, \d{4}-\S+, key \\x0d\\xff\\xc3: \\x1b\[2J")
         line = shown("tail", "t", "--format", "json")
         self.assertNotRegex(line, "[\0-\x1f\x7f-\x9f]")
         self.assertEqual(json.loads(line)["value"], text)
         self.assertEqual(subprocess.check_output([*command, "tail", "t"], env={"HOME": self.folder}), value + b"\n")
+        self.write("t", [record(("x" + "é" * 3000).encode(), b"big")])
+        self.assertRegex(shown("tail", "t", "-k", "big"), r"key big: xé{999}\.\.\. \(cut short: .* 6,001 bytes\)$")
+        subprocess.run([*command, "tail", "t", "-k", "none"], stderr=theirs, check=True, timeout=60, env={"HOME": self.folder})
+        self.assertIn(b"no record matches", os.read(ours, 4096))
 
 
 class Searches(RecordCase):
