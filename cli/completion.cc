@@ -83,7 +83,7 @@ _walrus_cli_names() { # profile; or topic, or group TOPIC: of the cluster that t
   [ -z "$address" ] || ask+=(--addr "$address")
   [ -z "$profile" ] || ask+=(--profile "$profile")
   if [ "$1" = topic ]; then ask+=(topic list); else ask+=(group list ${2:+"$2"}); fi
-  "${ask[@]}" 2>/dev/null </dev/null | awk 'NR > 1 { print $1 }'
+  "${ask[@]}" 2>/dev/null </dev/null | awk 'NR > 1 && !seen[$1]++ { print $1 }'
 }
 _walrus_cli() {
   local line="$COMP_LINE" word="" quoted="" address="" asked_for="" given_topic="" called="" lead="" cut="" kind=""

@@ -208,7 +208,12 @@ ExitStatus run_status(const client::Options& connection, const StatusOptions& op
   for (;;) {
     const std::vector<NodeReply> replies = ask_all_nodes(connection);
     const health::Survey survey = survey_of(replies);
-    const health::Verdict verdict = health::judge(survey);
+    health::Verdict verdict = health::judge(survey);
+    for (health::Finding& finding : verdict.findings) {
+      if (finding.kind.name == health::kind("refused").name && finding.text.contains(" has no right to ")) {
+        finding.advice = "The node runs, but its health is unknown. Log in as a user with the ACL `describe cluster`.";
+      }
+    }
     const bool well = verdict.well();
     if (!well && std::chrono::steady_clock::now() < deadline) {
       std::this_thread::sleep_for(kPause);

@@ -60,7 +60,8 @@ ExitStatus trim_segments(client::Connection& connection, const TopicCommandOptio
   if (!start) return report(start.error(), RequestKind::kOther, options.topic);
   if (*start != offset || before.contains("partitions")) {
     print_error(
-        "this deletes only whole segments, of one partition. With --before, it deletes up to that record in all");
+        "without --before, trim deletes only whole segments, and only in one partition. To trim every partition "
+        "exactly, write --before in front of the position");
   }
   std::vector<Change> changes;
   if (cell_of(before, "start_offset") != *start) {

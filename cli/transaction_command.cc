@@ -4,6 +4,8 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include <cstdint>
+#include <unistd.h>
 #include <vector>
 
 #include "base/text_encoding.h"
@@ -26,7 +28,9 @@ TableRow transaction_row(const Json& transaction) {
   };
   std::vector<std::string> names;
   for (const Json& one : transaction.value("partitions", Json::array())) {
-    names.push_back(client::partition_name(one.value("topic", std::string()), one.value("partition", 0U)));
+    const std::uint32_t partition = one.value("partition", 0U);
+    names.push_back(client::partition_name(one.value("topic", std::string()), partition));
+    if (partition == 0 && ::isatty(STDOUT_FILENO) == 1) names.back() += "#0";
   }
   if (const std::size_t all = transaction.value("partition_count", 0U); all > names.size()) {
     names.push_back(fmt::format("({} in all)", all));
