@@ -4,8 +4,11 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <string_view>
+#include <unistd.h>
 
 #include "base/standard_streams.h"
 #include "base/text_encoding.h"
@@ -13,7 +16,9 @@
 #include "cli/one_off.h"
 #include "cli/progress.h"
 #include "cli/question.h"
+#include "cli/typed_settings.h"
 #include "client/answer.h"
+#include "protocol/words.h"
 
 namespace walrus::cli {
 namespace {
@@ -24,7 +29,9 @@ std::string topic_loss_text(const nlohmann::json& topic) {
   const auto count = [](const nlohmann::json& in, const char* name) { return in.value(name, std::uint64_t{0}); };
   const std::string name = topic.value("name", "");
   std::string text;
-  if (count(topic, "records") > 0) {
+  if (count(topic, "records") == 1 && count(topic, "of_records") == 1 && ::isatty(STDOUT_FILENO) == 1) {
+    text += name + ": its only record is deleted.\n";
+  } else if (count(topic, "records") > 0) {
     text += fmt::format("{}: up to {} of {} records are deleted.\n", name, with_commas(count(topic, "records")),
                         with_commas(count(topic, "of_records")));
   }
@@ -43,10 +50,19 @@ std::string topic_loss_text(const nlohmann::json& topic) {
 }
 
 std::string note_on_age(const std::string& request, const std::string& preview) {
-  const bool limits_age = request.contains("retention.ms=") || request.contains("retention_ms=");
-  return limits_age && preview_text(preview).contains("records are deleted")
-             ? "The count includes records that reach this age within the next hour.\n"
-             : "";
+  constexpr std::string_view kWord = " retention.ms=";
+  const std::size_t at = std::min(request.find(kWord), request.find(" retention_ms="));
+  const std::string losses = preview_text(preview);
+  if (at == std::string::npos || !(losses.contains("records are deleted") || losses.contains("record is deleted"))) {
+    return {};
+  }
+  std::string_view words = std::string_view(request).substr(at + kWord.size());
+  const auto ms = protocol::parse_number(protocol::take_word(words));
+  const std::string age =
+      ms && *ms < 1'000 ? fmt::format("Records are kept for only {} ms. ", *ms)
+      : ms              ? fmt::format("retention.ms becomes {}. ", with_meaning("retention.ms", std::to_string(*ms)))
+                        : "";
+  return age + "The count includes records that reach this age within the next hour.\n";
 }
 
 }  // namespace

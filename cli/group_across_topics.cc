@@ -14,6 +14,7 @@
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/progress.h"
+#include "cli/question.h"
 #include "cli/table.h"
 
 namespace walrus::cli {
@@ -184,7 +185,8 @@ ExitStatus print_resets(const OrderedJson& resets, const GroupCommandOptions& op
     }
   }
   if (members > 0) {
-    print_error(fmt::format("group {} has {} members: stop its consumers before the reset", options.group, members));
+    print_error(fmt::format("group {} has {} member{}: stop its consumers before the reset", options.group, members,
+                            members == 1 ? "" : "s"));
   }
   if (cut_short > 0) {
     print_error(fmt::format("partitions in which the shift stops at the start or the end: {}", cut_short));
@@ -226,6 +228,14 @@ ExitStatus reset_group(client::Connection& connection, const GroupTopics& topics
 }
 
 ExitStatus delete_group(client::Connection& connection, const FoundGroup& found, const GroupCommandOptions& options) {
+  if (!options.yes && is_interactive() && (found.is_whole_kafka_group || !found.topics.empty())) {
+    const std::string where =
+        found.topics.size() == 1 ? found.topics.front().first : fmt::format("{} topics", found.topics.size());
+    if (!agrees_to(connection,
+                   printable(fmt::format("Delete the group {}, with its offsets for {},", options.group, where)))) {
+      return report(ExitStatus::kRefused, "nothing was deleted");
+    }
+  }
   std::vector<Change> changes;
   for (const auto& [topic, group] : found.topics) {
     const auto deleted =

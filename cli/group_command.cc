@@ -16,6 +16,7 @@
 #include "cli/console.h"
 #include "cli/group_across_topics.h"
 #include "cli/one_off.h"
+#include "cli/question.h"
 #include "cli/table.h"
 #include "cli/topic_listing.h"
 #include "protocol/name_word.h"
@@ -124,6 +125,11 @@ ExitStatus seek(client::Connection& connection, const GroupCommandOptions& optio
 ExitStatus forget(client::Connection& connection, const GroupCommandOptions& options, std::uint32_t partitions) {
   const Kinds kinds = find_kinds(connection, options, partitions);
   if (kinds.are_twins && options.kind.empty()) return report(ExitStatus::kRefused, twins_note(options.group));
+  if (!options.yes && kinds.any() && is_interactive() &&
+      !agrees_to(connection, printable(fmt::format("Delete the group {}, with its offsets for {},", options.group,
+                                                   options.topic)))) {
+    return report(ExitStatus::kRefused, "nothing was deleted");
+  }
   for (std::uint32_t partition = 0; partition < partitions; ++partition) {
     const std::string name = client::partition_name(options.topic, partition);
     const auto reply =

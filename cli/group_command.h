@@ -24,6 +24,7 @@ struct GroupCommandOptions {
   std::optional<std::int64_t> shift{};  ///< in place of `position`
   bool dry_run = false;
   bool json = false;
+  bool yes = false;        ///< delete: do not ask at a terminal
   bool if_exists = false;  ///< delete: it is no failure if there is no such group
 };
 

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/kafka_topic_name.h"
+#include "cli/api.h"
 #include "cli/changes.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
@@ -120,6 +121,12 @@ ExitStatus remove(client::Connection& connection, const TopicCommandOptions& opt
   if (options.preview.dry_run) {
     return confirm_deletions(connection, request, options.preview, options.topic).value_or(ExitStatus::kOk);
   }
+  if (!options.preview.yes && ::isatty(STDIN_FILENO) == 1) {
+    const auto described = ask(connection, "DESCRIBE " + options.topic);
+    if (!described && is_not_found(described.error())) {
+      return report(described.error(), RequestKind::kOther, options.topic);
+    }
+  }
   if (!is_confirmed(connection, options, request)) {
     return report(ExitStatus::kUsage, "nothing was deleted: say --yes when it is meant");
   }
@@ -151,8 +158,9 @@ ExitStatus print_restored(std::string_view reply, const TopicCommandOptions& opt
   std::string until;
   std::string counted;
   for (auto word = protocol::take_word(words); !word.empty(); word = protocol::take_word(words)) {
-    if (word == "transactional")
+    if (word == "transactional") {
       counted = "\nThe count includes aborted records, and the markers that end transactions.";
+    }
     if (word == "partial") checkpoint += " partial";
     if (word.starts_with("prepended=")) prepended = word.substr(word.find('=') + 1);
     if (word.starts_with("until=")) until = word.substr(word.find('=') + 1);

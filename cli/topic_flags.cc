@@ -107,8 +107,9 @@ void add_group_commands(CLI::App& app, CommandLine& line) {
       ->excludes(to);
   reset->add_option("--partition,-p", options.partition, "only in this partition");
   reset->add_flag("--dry-run", options.dry_run, "only print the old and the new offsets");
-  add_group_command(*group, options, GroupAction::kDelete, "delete", "delete a group with its offsets")
-      ->add_flag("--if-exists", options.if_exists, "exit with 0 even if there is no such group");
+  auto* remove = add_group_command(*group, options, GroupAction::kDelete, "delete", "delete a group with its offsets");
+  remove->add_flag("--if-exists", options.if_exists, "exit with 0 even if there is no such group");
+  remove->add_flag("--yes,-y", options.yes, "do not ask at a terminal");
 
   auto* seek =
       add_command(*group, options.action, GroupAction::kSeek, "seek", "move a group in one topic; see group reset")

@@ -99,12 +99,16 @@ class Previews(SettingsCase):
         wide = json.loads(http(node, "PATCH", "/v1/defaults?dry_run=true", {"configs": {"retention.ms": "0"}}))
         self.assertEqual([topic["name"] for topic in wide["topics"]], ["t"])
 
+        status, asked = self.at_terminal(node, b"n\n", "group", "delete", "billing")
+        self.assertEqual((status, "Delete the group billing, with its offsets for t, in the cluster" in asked), (1, True))
+        self.assertIn("kept for only 30 ms", self.at_terminal(node, b"n\n", "topic", "alter", "t", "retention.ms=30")[1])
         status, asked = self.at_terminal(node, b"n\n", "topic", "alter", "t", "retention.ms=0")
         self.assertEqual((status, "has not read 40" in asked), (1, True))
         self.assertEqual((self.settings(node, "t")["retention.ms"], Client([node]).values("t")), (("-1", "default"), list(range(100))))
         self.assertEqual(self.at_terminal(node, b"y\n", "topic", "alter", "t", "retention.ms=0")[0], 0)
         self.await_log(node, '"values":{"retention.ms":{"old":"-1","new":"0"}}')
         self.await_log(node, "topic t: retention has deleted the offsets 0 to 99")
+        self.assertIn("billing", self.cli(node, "group", "delete", "billing", "-y"))
 
     def test_the_shell_asks_at_a_terminal_and_not_on_a_pipe(self):
         node = self.start()
