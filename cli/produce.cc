@@ -56,6 +56,14 @@ client::ProducerOptions producer_options(const client::Options& connection, cons
   return producer;
 }
 
+/// Who may write no topic at all is refused before the node looks at the topic's name.
+client::Error naming_topic(client::Error error, const std::string& topic) {
+  constexpr std::string_view kAnyTopic = "has no right to write any topic";
+  const std::size_t at = error.text.find(kAnyTopic);
+  if (at != std::string::npos) error.text.replace(at, kAnyTopic.size(), "has no right to write topic " + topic);
+  return error;
+}
+
 class LineProducer {
  public:
   LineProducer(const client::Options& connection, std::size_t max_line_bytes, const ProduceOptions& options,
@@ -244,7 +252,7 @@ class LineProducer {
 ExitStatus LineProducer::finish(Tally::Counts counts) {
   ExitStatus status = ExitStatus::kOk;
   if (counts.failure) {
-    status = report(*counts.failure, RequestKind::kWrite, options_.topic);
+    status = report(naming_topic(*counts.failure, options_.topic), RequestKind::kWrite, options_.topic);
     // kUnreachable means that nothing was executed, which is wrong once a record is acknowledged.
     if (status == ExitStatus::kUnreachable && counts.acknowledged > 0) status = ExitStatus::kRefused;
   } else if (stop_.requested()) {
@@ -298,6 +306,13 @@ nlohmann::ordered_json LineProducer::summary_json(const Tally::Counts& counts) c
   return json;
 }
 
+/// Who may not create a topic may still write to it. If not, the write's own refusal names the missing ACL.
+bool may_exist_despite(client::Connection& connection, const client::Error& refusal, const std::string& topic) {
+  if (!refusal.text.contains(" has no right to create topic ")) return false;
+  const auto described = ask(connection, "DESCRIBE " + topic);
+  return described || described.error().text.contains(" has no right to ");
+}
+
 }  // namespace
 
 ExitStatus run_produce(client::Options connection, const ProduceOptions& options) {
@@ -307,8 +322,10 @@ ExitStatus run_produce(client::Options connection, const ProduceOptions& options
     const auto before =
         tells && client::check_topic(options.topic) ? ask(admin, "DESCRIBE " + options.topic) : std::string();
     const auto registered = admin.register_topic(options.topic);
-    if (!registered) return report(registered.error(), RequestKind::kOther, options.topic);
-    if (!before && is_not_found(before.error())) {
+    if (!registered && !may_exist_despite(admin, registered.error(), options.topic)) {
+      return report(registered.error(), RequestKind::kOther, options.topic);
+    }
+    if (registered && !before && is_not_found(before.error())) {
       print_error(printable(
           fmt::format("created the topic {}, which did not exist; --no-create prevents that", options.topic)));
     }

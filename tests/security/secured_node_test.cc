@@ -35,6 +35,8 @@ TEST_F(SecuredNode, TakesTheNameInACertificateForTheUser) {
   const std::vector<std::string> put = {
       "--tls-cert", certificates_.certificate("shop"), "--tls-key", certificates_.key("shop"), "put", "orders", "one"};
   EXPECT_THAT(cli_as("", "", put).errors, HasSubstr("user shop has no right to write topic orders"));
+  const std::vector<std::string> produce = {put[0], put[1], put[2], put[3], "produce", "orders"};
+  EXPECT_THAT(cli_as("", "", produce, "x\n").errors, HasSubstr("It needs the ACL 'write topic orders'"));
   expect_done(cli({"acl", "add", "shop", "write", "topic", "orders"}));
   expect_done(cli_as("", "", put));
 }
