@@ -209,8 +209,7 @@ std::string aborted_transactions(const Snapshot& content) {
     if (std::ranges::any_of(id.unfinished(), is_aborted)) ids.push_back(id.producer().transactional_id());
   }
   if (ids.empty()) return {};
-  return "\nthe transactions of these ids had not committed by that checkpoint, and are aborted in the restored "
-         "topic: " +
+  return "\nthe transactions of these ids had not committed by then, and are aborted in the restored topic: " +
          short_list(ids);
 }
 

@@ -9,6 +9,7 @@
 #include "backup/format/catalog.h"
 #include "backup/format/restored_state.h"
 #include "backup/service/topic_content.h"
+#include "backup/service/trimmed_aborts.h"
 
 namespace walrus::backup {
 namespace {
@@ -66,7 +67,9 @@ io::Flow<Result<JoinedTopic>> join_later(const Context& context, std::span<const
     if (live && !needs_later_checkpoint(all.content, *live, *live->find_topic(all.id()))) break;
     step = std::min(step, later.size());
     WALRUS_CO_ASSIGN(SavedTopic next, co_await read_topic(context, later[step - 1], all.content.topics(0).name()));
-    if (next.id() == all.id() && continues(all.content, next.content, all.has_unfinished_abort)) {
+    if (next.id() == all.id() && continues(all.content, next.content)) {
+      if (all.has_unfinished_abort)
+        WALRUS_CO_TRY(co_await add_trimmed_aborts(context.bucket, all.content, next.content));
       continue_with(all.content, next.content);
       all.has_unfinished_abort = next.has_unfinished_abort;
       all.short_partitions = std::move(next.short_partitions);

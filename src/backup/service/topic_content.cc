@@ -80,18 +80,6 @@ Snapshot::Topic* find_partition(Snapshot& content, std::uint64_t id) {
   return found == all.end() ? nullptr : &*found;
 }
 
-void add_later_aborts(Snapshot& content, const Snapshot::PartitionAborts& later) {
-  auto& all = *content.mutable_aborts();
-  const auto found =
-      std::find_if(all.begin(), all.end(), [&](const auto& one) { return one.partition() == later.partition(); });
-  if (found == all.end()) return content.add_aborts()->CopyFrom(later);
-  std::set<std::uint64_t> markers;
-  for (const auto& entry : found->entries()) markers.insert(entry.marker());
-  for (const auto& entry : later.entries()) {
-    if (!markers.contains(entry.marker())) *found->add_entries() = entry;
-  }
-}
-
 /// Takes the newer offsets of the cursors. One at the start of `later` may have been moved there by a trim.
 void add_later_cursors(Snapshot::Topic& then, const Snapshot::Topic& later) {
   auto& all = *then.mutable_groups();
@@ -159,13 +147,24 @@ bool has_unfinished_abort(const Snapshot& state, const Snapshot& content) {
   return false;
 }
 
-bool continues(const Snapshot& content, const Snapshot& later, bool has_unfinished_abort) {
+void add_later_aborts(Snapshot& content, const Snapshot::PartitionAborts& later) {
+  auto& all = *content.mutable_aborts();
+  const auto found =
+      std::find_if(all.begin(), all.end(), [&](const auto& one) { return one.partition() == later.partition(); });
+  if (found == all.end()) return content.add_aborts()->CopyFrom(later);
+  std::set<std::uint64_t> markers;
+  for (const auto& entry : found->entries()) markers.insert(entry.marker());
+  for (const auto& entry : later.entries()) {
+    if (!markers.contains(entry.marker())) *found->add_entries() = entry;
+  }
+}
+
+bool continues(const Snapshot& content, const Snapshot& later) {
   for (int i = 0; i < later.topics_size(); ++i) {
     const Snapshot::Topic& next = later.topics(i);
     const Snapshot::Segment& from = *first_uncleaned(next);
     const std::uint64_t end = i < content.topics_size() ? content.topics(i).restored_end() : 0;
     if (from.base() > end || next.restored_end() < end) return false;
-    if (has_unfinished_abort && has_unfinished_before(content, next.id(), SegmentId(from.id()))) return false;
   }
   return true;
 }
@@ -211,7 +210,10 @@ Status keep_trimmed(Snapshot& content, const metadata::View& view) {
     }
     end_before(then, front.id.value());
   }
-  return any ? Status() : needs_new_name("nothing was trimmed since the checkpoint");
+  if (any) return {};
+  return fail(ErrorCode::kRefused,
+              "nothing was trimmed since the checkpoint, so the topic still has its records. For a copy, restore it "
+              "under another name, with --as");
 }
 
 std::set<std::string> exceeded_limits(const Snapshot& content, const metadata::View& view, bool in_place,

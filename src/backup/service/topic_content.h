@@ -20,8 +20,10 @@ bool needs_later_checkpoint(const metadata::Snapshot& content, const metadata::V
 /// A transaction in the topic was being aborted in a checkpoint's `state`. Its marker may be trimmed before the next
 /// one.
 bool has_unfinished_abort(const metadata::Snapshot& state, const metadata::Snapshot& content);
+/// Adds the entries whose markers the index of `content` lacks.
+void add_later_aborts(metadata::Snapshot& content, const metadata::Snapshot::PartitionAborts& later);
 /// A later checkpoint has every record that was written after those of `content`.
-bool continues(const metadata::Snapshot& content, const metadata::Snapshot& later, bool has_unfinished_abort);
+bool continues(const metadata::Snapshot& content, const metadata::Snapshot& later);
 /// Adds the segments of a later checkpoint that compaction has not changed. REQUIRES: continues().
 void continue_with(metadata::Snapshot& content, const metadata::Snapshot& later);
 

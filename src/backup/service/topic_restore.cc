@@ -75,6 +75,35 @@ Checkpoints between(Checkpoints names, metadata::Version after, metadata::Versio
   return {begin, std::ranges::upper_bound(begin, names.end(), until, {}, &CheckpointName::version)};
 }
 
+/// The topic in the oldest checkpoint that has it, if it has lost records between that one and the `chosen` one.
+io::Flow<std::optional<SavedTopic>> find_older(const Context& context, Checkpoints names, const RestoreAdvice& advice,
+                                               const SavedTopic& chosen) {
+  const metadata::Version from = std::max(chosen.id().value(), advice.view.backup().state.kept_from());
+  const Checkpoints earlier = between(names, from - 1, chosen.checkpoint.version - 1);
+  if (earlier.empty() || keeps_records_of(chosen.content, Snapshot())) co_return std::nullopt;
+  Result<SavedTopic> oldest = co_await read_topic(context, earlier.front(), advice.request.topic);
+  if (!oldest || oldest->id() != chosen.id() || keeps_records_of(chosen.content, oldest->content))
+    co_return std::nullopt;
+  co_return *std::move(oldest);
+}
+
+/// The time that was given may be after a slip.
+bool had_been_altered(const SavedTopic& saved) {
+  return saved.content.topics(0).options_version() > saved.id().value();
+}
+
+/// A topic may have lost records to a slip before the chosen checkpoint. They are then in earlier ones.
+io::Flow<std::string> tell_of_older(const Context& context, Checkpoints names, const RestoreAdvice& advice,
+                                    const SavedTopic& chosen) {
+  const std::optional<SavedTopic> oldest = co_await find_older(context, names, advice, chosen);
+  if (!oldest) co_return std::string();
+  co_return fmt::format("\nearlier checkpoints have more records. {}For a copy with all of them: {}",
+                        advice.request.new_name.empty()
+                            ? "To get them under this name, delete the topic again, and leave out --as. "
+                            : "",
+                        advice.joining_command(oldest->content, time_text(oldest->checkpoint.time_ms)));
+}
+
 /// A time selects the checkpoint before it. What was written between that one and a slip is in a later one.
 io::Flow<std::string> tell_of_newer(const Context& context, Checkpoints names, const RestoreAdvice& advice,
                                     const SavedTopic& chosen) {
@@ -88,24 +117,14 @@ io::Flow<std::string> tell_of_newer(const Context& context, Checkpoints names, c
   const Result<SavedTopic> newest = co_await find_newest(context, between(names, first->checkpoint.version), *first);
   if (!newest) co_return "\na later checkpoint cannot be read, and may have newer records: " + newest.error().message();
   if (count_written(newest->content) <= count_written(chosen.content)) co_return std::string();
+  if (had_been_altered(*first)) {
+    if (std::optional<SavedTopic> oldest = co_await find_older(context, names, advice, *first))
+      first = *std::move(oldest);
+  }
   co_return fmt::format(
       "\n{} records were written after that checkpoint, and before the one of {}. For a copy with them: {}",
       count_written(newest->content) - count_written(chosen.content), time_text(newest->checkpoint.time_ms),
       advice.joining_command(first->content, time_text(first->checkpoint.time_ms)));
-}
-
-/// A topic may have lost records to a slip before it was deleted. They are then in earlier checkpoints.
-io::Flow<std::string> tell_of_older(const Context& context, Checkpoints names, const RestoreAdvice& advice,
-                                    const SavedTopic& chosen) {
-  const Checkpoints earlier = between(names, std::max(chosen.id().value(), advice.view.backup().state.kept_from()) - 1,
-                                      chosen.checkpoint.version - 1);
-  if (earlier.empty() || keeps_records_of(chosen.content, Snapshot())) co_return std::string();
-  const Result<SavedTopic> oldest = co_await read_topic(context, earlier.front(), advice.request.topic);
-  if (!oldest || oldest->id() != chosen.id() || keeps_records_of(chosen.content, oldest->content)) {
-    co_return std::string();
-  }
-  co_return "\nearlier checkpoints have more records. For a copy with all of them: " +
-      advice.joining_command(oldest->content, time_text(oldest->checkpoint.time_ms));
 }
 
 /// Adds what was written after the checkpoint, and has been trimmed since, to a topic that is restored in place.
@@ -131,10 +150,8 @@ struct RestoredContent {
 io::Flow<Result<RestoredContent>> with_later_records(const Context& context, Checkpoints names,
                                                      const RestoreAdvice& advice, SavedTopic found) {
   const metadata::Version first = found.checkpoint.version;
-  // The time that was given may be after the slip.
-  const bool was_changed = found.content.topics(0).options_version() > found.id().value();
   std::string older;
-  if (was_changed) older = co_await tell_of_older(context, names, advice, found);
+  if (had_been_altered(found)) older = co_await tell_of_older(context, names, advice, found);
   WALRUS_CO_ASSIGN(const SavedTopic newest, co_await find_newest(context, between(names, first), found));
   WALRUS_CO_ASSIGN(JoinedTopic joined,
                    co_await join_later(context, between(names, first, newest.checkpoint.version), std::move(found)));
