@@ -50,4 +50,23 @@ inline client::Result<std::string> parse_position(std::string_view text) {
       text, parse_duration_ms(text) ? text : "1h"));
 }
 
+/// As parse_position(), but offsets by partition, such as 0:12,1:40, stay as they are for the node to check. A text
+/// that may be both a time of day and a partition's offset is refused.
+inline client::Result<std::string> parse_position_or_list(std::string_view text) {
+  const std::size_t colon = text.find(':');
+  if (colon == std::string_view::npos || text.find_first_not_of("0123456789:,") != std::string_view::npos) {
+    return parse_position(text);
+  }
+  const std::string marked = fmt::format("@{}", text);
+  const std::string_view first = text.substr(0, colon);
+  const std::string_view rest = text.substr(colon + 1);
+  client::Result<std::string> time = parse_position(marked);
+  if (!time || (first == "0" && rest.size() == 2 && !rest.starts_with('0'))) return std::string(text);
+  if (first.starts_with('0') || rest.starts_with('0') || rest.contains(':')) return time;
+  return client::invalid_request(
+      fmt::format("'{}' can be a time, or an offset in partition {}. For the time, write {}. For the offset, write {} "
+                  "and add --partition {}",
+                  text, first, marked, rest, first));
+}
+
 }  // namespace walrus::cli

@@ -40,10 +40,9 @@ CLI::App* add_group_command(CLI::App& group, GroupCommandOptions& options, Group
   });
 }
 
-/// Returns what is wrong with the text. The node checks a list of offsets, such as 0:12,1:40.
+/// Returns what is wrong with the text.
 std::string normalize_position_or_list(std::string& text) {
-  if (text.contains(':') && text.find_first_not_of("0123456789:,") == std::string::npos) return {};
-  const client::Result<std::string> parsed = parse_position(text);
+  const client::Result<std::string> parsed = parse_position_or_list(text);
   if (parsed) text = *parsed;
   return parsed ? std::string() : parsed.error().text;
 }

@@ -78,5 +78,15 @@ TEST(Place, WhatCouldBeSomethingElseIsRefusedWithWhatToWrite) {
   }
 }
 
+TEST(Place, ATimeOfDayIsNeverTakenForAnOffsetInAPartition) {
+  for (const char* time : {"02:30", "21:00", "9:05", "0:00", "21:30:15", "@21:30"}) {
+    EXPECT_TRUE(parse_position_or_list(time).value_or("").starts_with('@')) << time;
+  }
+  for (const char* list : {"0:30", "0:5", "2:5", "2:300", "21:75", "24:30", "2:30,3:40"}) {
+    EXPECT_EQ(parse_position_or_list(list).value_or(""), list);
+  }
+  for (const char* both : {"2:30", "21:30"}) EXPECT_FALSE(parse_position_or_list(both)) << both;
+}
+
 }  // namespace
 }  // namespace walrus::cli
