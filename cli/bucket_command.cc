@@ -85,7 +85,7 @@ ExitStatus run_bucket(client::Connection& connection, BucketCommandOptions optio
     }
     options.bucket.location = metrics->value("backup", OrderedJson::object()).value("bucket", "");
     if (options.bucket.location.empty()) {
-      return report(ExitStatus::kRefused, "the cluster has no bucket; give s3://NAME/PREFIX or a directory");
+      return report(ExitStatus::kRefused, "the cluster uses no bucket so far; give s3://NAME/PREFIX or a directory");
     }
     print_error(
         printable(fmt::format("the cluster's bucket is {}; it is read from this machine", options.bucket.location)));

@@ -174,7 +174,7 @@ class ForkTest(DirectoryCase):
     def test_a_request_for_a_checkpoint_is_authorized_and_audited_and_names_why_it_fails(self):
         node = self.start_secured()
         self.assertIn("no --bucket", self.try_cli(node, "bucket", "checkpoint").stderr)
-        self.assertIn("has no bucket", self.try_cli(node, "bucket", "list").stderr)
+        self.assertIn("uses no bucket", self.try_cli(node, "bucket", "list").stderr)
         self.cli(node, "user", "add", "ann", stdin=(self.folder / "password").read_text())
         self.again(node, "--bucket", self.bucket, *OFTEN)
         ann = ["--user", "ann", "--password-file", self.folder / "password"]

@@ -17,7 +17,7 @@ class Restores(DirectoryCase):
     def setUp(self):
         super().setUp()
         self.server = self.start("--bucket", self.bucket, "--monitor-check-ms", "100")
-        self.checkpoint()  # nothing waits for a backup that has not begun
+        self.checkpoint()  # the backup has begun
         self.do("topic", "create", "t", "-p", "1", "segment_entries=5")
 
     def do(self, *words):

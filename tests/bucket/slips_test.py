@@ -107,6 +107,19 @@ class Slips(DirectoryCase):
         for words in (("delete", "t"), ("alter", "t", "retention.ms=1"), ("trim", "t", "--before", "latest")):
             self.assertRegex(self.cli(node, "topic", *words, "--dry-run"), "the metadata level is too low.*cannot be undone")
 
+    def test_a_deletion_waits_for_a_bucket_that_was_never_there(self):
+        self.stop(self.server)
+        node = self.start("--bucket", (bucket := self.folder / "later"), number=2)
+        self.await_error(node, "create or mount it")
+        self.cli(node, "produce", "t", stdin="1\n")
+        client = self.enterContext(subprocess.Popen([WALRUS_CLI, "--addr", f"127.0.0.1:{node.port}", "topic", "delete", "t", "--yes"]))
+        self.addCleanup(client.kill)
+        self.await_log(node, "the deletion has begun")
+        bucket.mkdir()
+        self.await_log(node, "topic t: deleted")
+        self.cli(node, "topic", "restore", "t")
+        self.assertEqual(Client([node]).values("t"), [1])
+
     def test_a_deletion_is_audited_before_it_waits(self):
         node = self.server
         self.bucket.rename(self.bucket.with_name("away"))

@@ -98,9 +98,9 @@ io::Flow<std::string> tell_of_older(const Context& context, Checkpoints names, c
   const std::optional<SavedTopic> oldest = co_await find_older(context, names, advice, chosen);
   if (!oldest) co_return std::string();
   co_return fmt::format("\nearlier checkpoints have more records. {}For a copy with all of them: {}",
-                        advice.request.new_name.empty()
-                            ? "To get them under this name, delete the topic again, and leave out --as. "
-                            : "",
+                        advice.request.new_name.empty() ? "To get them under this name instead, delete the topic again "
+                                                          "before anything is written to it, and leave out --as. "
+                                                        : "",
                         advice.joining_command(oldest->content, time_text(oldest->checkpoint.time_ms)));
 }
 

@@ -16,7 +16,6 @@ std::string_view why_nothing_waits(const View& view) {
   const BackupState& state = view.backup().state;
   if (!has_bucket(view)) return "there is none";
   if (state.drill()) return "this is a drill";
-  if (state.location().empty()) return "the backup has not begun";
   if (!view.has(Feature::kSavedDeletions)) return "the metadata level is too low";
   if (any_disk_is_full(view)) return "a disk is full";
   return claim_is_stuck(state) ? "it takes no writes" : "";
