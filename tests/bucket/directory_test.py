@@ -149,7 +149,7 @@ class DirectoryTest(DirectoryCase):
         self.fill(node)
         before = self.await_checkpoint(node)
         for topic in ("t", "table", "money"):
-            self.cli(node, "topic", "delete", topic, "--yes")
+            self.cli(node, "topic", "delete", topic, "--yes", *["--no-backup"] * (topic == "money"))  # it has an open transaction
         confluent_kafka.Producer({"bootstrap.servers": f"127.0.0.1:{node.kafka_port}", "transactional.id": "x"}).init_transactions(60)
         for topic in ("t", "table", "money"):
             self.assertIn("restored as of", self.cli(node, "topic", "restore", topic, "--at", before))

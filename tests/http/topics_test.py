@@ -74,7 +74,7 @@ class Topics(ApiCase):
     def test_the_command_line_says_that_it_trims_one_partition(self):
         api = self.serve()
         api("PUT /topics/t", partitions=2)
-        self.assertIn("of one partition", self.try_cli(api.node, "topic", "trim", "t", "latest").stderr)
+        self.assertIn("only in one partition", self.try_cli(api.node, "topic", "trim", "t", "latest").stderr)
         self.assertNotIn("of one partition", self.try_cli(api.node, "topic", "trim", "t#1", "latest").stderr)
 
     def test_a_deleted_topic_is_restored(self):
