@@ -68,8 +68,9 @@ io::Flow<Result<JoinedTopic>> join_later(const Context& context, std::span<const
     step = std::min(step, later.size());
     WALRUS_CO_ASSIGN(SavedTopic next, co_await read_topic(context, later[step - 1], all.content.topics(0).name()));
     if (next.id() == all.id() && continues(all.content, next.content)) {
-      if (all.has_unfinished_abort)
+      if (all.has_unfinished_abort) {
         WALRUS_CO_TRY(co_await add_trimmed_aborts(context.bucket, all.content, next.content));
+      }
       continue_with(all.content, next.content);
       all.has_unfinished_abort = next.has_unfinished_abort;
       all.short_partitions = std::move(next.short_partitions);

@@ -82,8 +82,9 @@ io::Flow<std::optional<SavedTopic>> find_older(const Context& context, Checkpoin
   const Checkpoints earlier = between(names, from - 1, chosen.checkpoint.version - 1);
   if (earlier.empty() || keeps_records_of(chosen.content, Snapshot())) co_return std::nullopt;
   Result<SavedTopic> oldest = co_await read_topic(context, earlier.front(), advice.request.topic);
-  if (!oldest || oldest->id() != chosen.id() || keeps_records_of(chosen.content, oldest->content))
+  if (!oldest || oldest->id() != chosen.id() || keeps_records_of(chosen.content, oldest->content)) {
     co_return std::nullopt;
+  }
   co_return *std::move(oldest);
 }
 
@@ -118,8 +119,9 @@ io::Flow<std::string> tell_of_newer(const Context& context, Checkpoints names, c
   if (!newest) co_return "\na later checkpoint cannot be read, and may have newer records: " + newest.error().message();
   if (count_written(newest->content) <= count_written(chosen.content)) co_return std::string();
   if (had_been_altered(*first)) {
-    if (std::optional<SavedTopic> oldest = co_await find_older(context, names, advice, *first))
+    if (std::optional<SavedTopic> oldest = co_await find_older(context, names, advice, *first)) {
       first = *std::move(oldest);
+    }
   }
   co_return fmt::format(
       "\n{} records were written after that checkpoint, and before the one of {}. For a copy with them: {}",

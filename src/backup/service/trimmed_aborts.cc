@@ -47,8 +47,9 @@ AbortFinder finder_for(const Snapshot& content, std::uint64_t partition) {
   for (const Snapshot::TransactionalId& id : content.transactional_ids()) {
     for (const Snapshot::Transaction& each : id.unfinished()) {
       for (int i = 0; i < each.partitions_size(); ++i) {
-        if (each.partitions(i) != partition || each.outcome() != std::to_underlying(metadata::Outcome::kAbort))
+        if (each.partitions(i) != partition || each.outcome() != std::to_underlying(metadata::Outcome::kAbort)) {
           continue;
+        }
         finder.firsts.try_emplace(each.producer_id());
         finder.from_segment = std::min(finder.from_segment, each.from_segments(i));
       }
