@@ -90,6 +90,7 @@ struct Bundler::Bundle {
   std::string body;
   std::vector<ReplicateDone> done;
   std::size_t last_parts = 0;  // of the bundle before
+  std::size_t last_bytes = 0;
 };
 
 Bundler::Bundler(io::Loop& loop, io::Transport& transport) : loop_(loop), transport_(transport) {}
@@ -103,6 +104,7 @@ void Bundler::add(NodeId to, const peer::Replicate& request, std::span<const Sha
   if (bundle->done.empty()) {
     loop_.post(guard_.wrap([this, to] { flush(to); }));
     bundle->done.reserve(bundle->last_parts);
+    bundle->body.reserve(bundle->last_bytes + bundle->last_bytes / 4);
   }
   *bundle->header.add_parts() = request;
   bundle->header.add_sizes(static_cast<std::uint32_t>(total_size(batches)));
@@ -116,7 +118,8 @@ void Bundler::flush(NodeId to) {
   if (found == bundles_.end() || found->second->done.empty()) return;
   Bundle& bundle = *found->second;
   bundle.last_parts = bundle.done.size();
-  SharedBytes body = SharedBytes::copy_of(bundle.body);
+  bundle.last_bytes = bundle.body.size();
+  SharedBytes body(std::exchange(bundle.body, {}));
   if (bundle.done.size() == 1) {
     transport_.call(to, io::make_message(peer::REPLICATE, bundle.header.parts(0), std::move(body)),
                     limits::kCallTimeout, decoding_reply(std::move(bundle.done.front())));
@@ -127,7 +130,6 @@ void Bundler::flush(NodeId to) {
         [parts = std::move(bundle.done)](const Result<io::Message>& reply) mutable { complete_parts(reply, parts); });
   }
   bundle.header.Clear();
-  bundle.body.clear();
   bundle.done.clear();
 }
 
