@@ -13,9 +13,17 @@ namespace walrus::io {
 
 namespace {
 constexpr Duration kSpinTime = std::chrono::microseconds(40);
-}
+/// A chain of tasks runs for this long before the loop polls again. A poll after each would be most of a small
+/// request's system calls.
+constexpr Duration kChainTime = std::chrono::microseconds(100);
+}  // namespace
 
-AsioLoop::AsioLoop(std::string name) : name_(std::move(name)), work_(context_.get_executor()), alarm_(context_) {}
+/// Each socket is used by one thread at a time, so asio need not lock it.
+AsioLoop::AsioLoop(std::string name)
+    : name_(std::move(name)),
+      context_(BOOST_ASIO_CONCURRENCY_HINT_UNSAFE_IO),
+      work_(context_.get_executor()),
+      alarm_(context_) {}
 
 AsioLoop::~AsioLoop() {
   WALRUS_ASSERT(thread_.load() == std::thread::id{}, "destroyed while it runs");
@@ -92,21 +100,43 @@ bool AsioLoop::in_thread() const {
 }
 
 void AsioLoop::post(Task task) {
-  bool first = false;
   {
     const std::lock_guard lock(mutex_);
     if (closed_) return;
-    first = posted_.empty();
     posted_.push_back(std::move(task));
+    if (is_run_due_.exchange(true)) return;
   }
-  if (first) boost::asio::post(context_, [this] { run_posted(); });
+  boost::asio::post(context_, [this] { run_posted(); });
 }
 
 void AsioLoop::run_posted() {
+  const TimePoint began = turn_time();
   {
     const std::lock_guard lock(mutex_);
     running_.swap(posted_);
   }
+  run_taken();
+  continue_posted(began);
+}
+
+void AsioLoop::continue_posted(TimePoint began) {
+  while (true) {
+    {
+      const std::lock_guard lock(mutex_);
+      if (posted_.empty()) {
+        is_run_due_ = false;
+        return;
+      }
+      begin_turn();
+      if (turn_time() - began >= kChainTime) break;
+      running_.swap(posted_);
+    }
+    run_taken();
+  }
+  boost::asio::post(context_, [this] { run_posted(); });
+}
+
+void AsioLoop::run_taken() {
   for (Task& task : running_) {
     if (context_.stopped()) break;
     task();

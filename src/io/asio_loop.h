@@ -10,7 +10,8 @@
 //   ... destroy the modules, then the loop ...
 //
 // post() from any thread costs a lock and, for the first task of a batch only, a wake-up: tasks that are posted before
-// the loop gets to them run in one go. Timers live in a heap of our own behind a single asio timer.
+// the loop gets to them run in one go. What these post follows without a poll of the sockets, as long as all of it is
+// brief. Timers live in a heap of our own behind a single asio timer.
 //
 // How it fails: an exception out of a task or handler ends the process. Tasks still queued at stop() never run; they
 // are destroyed with the loop.
@@ -53,6 +54,14 @@ class AsioLoop final : public Loop {
   /// For sockets: handlers run on this loop's thread.
   boost::asio::io_context& context() { return context_; }
 
+  /// For a handler on context(): calls `work`, and then the tasks that it has posted, as if it were a task itself.
+  void run_as_task(auto work) {
+    const TimePoint began = now();
+    const bool is_owner = !is_run_due_.exchange(true);
+    work();
+    if (is_owner) continue_posted(began);
+  }
+
   TimePoint now() const override;
   TimePoint turn_time() const override;
   std::int64_t wall_ms() const override;
@@ -65,6 +74,8 @@ class AsioLoop final : public Loop {
 
  private:
   void run_posted();
+  void continue_posted(TimePoint began);
+  void run_taken();
   void begin_turn();
   bool poll_one();
   void spin();
@@ -75,9 +86,11 @@ class AsioLoop final : public Loop {
   std::atomic<std::thread::id> thread_{};
 
   std::mutex mutex_;           ///< for `posted_` and `closed_` alone
-  std::vector<Task> posted_;   ///< when not empty, a call of run_posted() is on its way
+  std::vector<Task> posted_;   ///< in order
   bool closed_ = false;        ///< being destroyed: what is posted is dropped
   std::vector<Task> running_;  ///< taken from `posted_`; kept for its memory
+  /// Whoever sets it sees to it that `posted_` is run. Cleared with `mutex_` held, when nothing is posted.
+  std::atomic<bool> is_run_due_ = false;
 
   // Read from the clocks when first needed in a turn; without a thread in run() there are no turns.
   mutable std::optional<TimePoint> turn_time_;
@@ -87,7 +100,7 @@ class AsioLoop final : public Loop {
   TimePoint armed_for_ = TimePoint::max();  ///< when `alarm_` goes off
 
   // Declared after the members that its handlers may use while they are destroyed.
-  boost::asio::io_context context_{1};
+  boost::asio::io_context context_;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
   boost::asio::steady_timer alarm_;
 

@@ -1,11 +1,8 @@
 #include "io/uring.h"
 
-#include <boost/asio/buffer.hpp>
-#include <sys/eventfd.h>
-
 #include <array>
 #include <cerrno>
-#include <unistd.h>
+#include <fcntl.h>
 #include <utility>
 
 #include "base/assert.h"
@@ -16,6 +13,7 @@ namespace {
 
 constexpr unsigned kSubmissionEntries = 256;
 constexpr unsigned kKernelThreads = 40;
+constexpr unsigned kOffloadedReadBytes = 64 << 10;
 constexpr std::size_t kMaxInFlight = 2 * kSubmissionEntries;  // the kernel's default size of the completion queue
 
 }  // namespace
@@ -31,18 +29,13 @@ Result<std::unique_ptr<Uring>> Uring::open(AsioLoop& loop) {
   // syncs that wait for one cannot share a commit of the file system's journal. Before Linux 5.15 the call fails.
   std::array<unsigned, 2> workers{kKernelThreads, 0};
   (void)io_uring_register_iowq_max_workers(&ring->ring, workers.data());
-  const int event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-  if (event_fd < 0) return fail(ErrorCode::kUnsupported, system_error(errno, "create", "eventfd").detail);
-  error = io_uring_register_eventfd(&ring->ring, event_fd);
-  if (error < 0) {
-    close(event_fd);
-    return fail(ErrorCode::kUnsupported, system_error(-error, "register eventfd with", "io_uring").detail);
-  }
-  return std::unique_ptr<Uring>(new Uring(loop, std::move(ring), event_fd));
+  const int descriptor = fcntl(ring->ring.ring_fd, F_DUPFD_CLOEXEC, 0);
+  if (descriptor < 0) return fail(ErrorCode::kUnsupported, system_error(errno, "duplicate", "io_uring").detail);
+  return std::unique_ptr<Uring>(new Uring(loop, std::move(ring), descriptor));
 }
 
-Uring::Uring(AsioLoop& loop, std::unique_ptr<Ring> ring, int event_fd)
-    : FileQueue(loop), loop_(loop), ring_(std::move(ring)), event_(loop.context(), event_fd) {
+Uring::Uring(AsioLoop& loop, std::unique_ptr<Ring> ring, int descriptor)
+    : FileQueue(loop), loop_(loop), ring_(std::move(ring)), descriptor_(loop.context(), descriptor) {
   wait_for_completions();
 }
 
@@ -78,6 +71,8 @@ void Uring::start(FileOperation* operation) {
   switch (operation->kind) {
     case FileOperation::Kind::kRead:
       io_uring_prep_read(entry, operation->file->fd, memory, size, position);
+      // Otherwise this thread would allocate the pages of the cache and fill the buffer, while its clients wait.
+      if (!operation->file->direct && size >= kOffloadedReadBytes) io_uring_sqe_set_flags(entry, IOSQE_ASYNC);
       break;
     case FileOperation::Kind::kWrite:
       io_uring_prep_write(entry, operation->file->fd, memory, size, position);
@@ -112,11 +107,13 @@ void Uring::flush() {
 }
 
 void Uring::wait_for_completions() {
-  event_.async_read_some(boost::asio::buffer(&event_count_, sizeof event_count_),
-                         [this](const boost::system::error_code& error, std::size_t) {
+  descriptor_.async_wait(boost::asio::posix::descriptor_base::wait_read,
+                         [this](const boost::system::error_code& error) {
                            if (error) return;  // the descriptor is closed at the end
-                           reap();
-                           wait_for_completions();
+                           loop_.run_as_task([this] {
+                             reap();
+                             wait_for_completions();
+                           });
                          });
 }
 

@@ -1,8 +1,8 @@
 // File operations of one AsioLoop by io_uring.
 //
 // Happy path: operations submitted during one turn of the loop are handed to the kernel together by one system call at
-// its end. Completions make an eventfd readable, which the loop waits for like for a socket; all available completions
-// are processed together.
+// its end. Completions make the ring's descriptor readable, which the loop waits for like for a socket; all available
+// completions are processed together.
 //
 // Short transfers are continued and interrupted ones repeated. More operations than the completion queue holds wait
 // their turn here. Loop thread only, except for open().
@@ -39,7 +39,7 @@ class Uring final : public FileQueue {
       if (open) io_uring_queue_exit(&ring);
     }
   };
-  Uring(AsioLoop& loop, std::unique_ptr<Ring> ring, int event_fd);
+  Uring(AsioLoop& loop, std::unique_ptr<Ring> ring, int descriptor);
 
   void start(FileOperation* operation);
   void flush();
@@ -49,8 +49,7 @@ class Uring final : public FileQueue {
 
   AsioLoop& loop_;
   std::unique_ptr<Ring> ring_;
-  boost::asio::posix::stream_descriptor event_;
-  std::uint64_t event_count_ = 0;  ///< read from the eventfd; the value is unused
+  boost::asio::posix::stream_descriptor descriptor_;  ///< a duplicate of the ring's
 
   std::vector<std::unique_ptr<FileOperation>> memory_;  ///< as many operations as were ever needed at once
   std::vector<FileOperation*> free_;

@@ -113,6 +113,31 @@ TEST(AsioLoop, ATimerThatRearmsItselfForNowDoesNotStarveTasks) {
   loop.on_loop([&] { timer.cancel(); });
 }
 
+TEST(AsioLoop, AnEndlessChainOfTasksDoesNotStarveTimers) {
+  RunningLoop loop;
+  Timer timer;
+  bool is_due = false;
+  std::promise<void> ended;
+  std::function<void()> chain = [&] { is_due ? ended.set_value() : loop->post([&] { chain(); }); };
+  loop.on_loop([&] {
+    timer = loop->after(1ms, [&] { is_due = true; });
+    chain();
+  });
+  ended.get_future().get();
+  loop.on_loop([&] { timer.cancel(); });
+}
+
+TEST(AsioLoop, TasksThatComeWhileAHandlerRunsAsATaskAreNotLost) {
+  RunningLoop loop;
+  for (int round = 0; round < 1'000; ++round) {
+    std::promise<void> own;
+    boost::asio::post(loop->context(), [&] { loop->run_as_task([&] { loop->post([&] { own.set_value(); }); }); });
+    loop.on_loop([] {});
+    ASSERT_EQ(own.get_future().wait_for(1min), std::future_status::ready);
+    loop.on_loop([] {});  // until set_value() has returned
+  }
+}
+
 TEST(AsioLoop, AsioHandlersShareTheThread) {
   RunningLoop loop;
   std::promise<bool> in_thread;
