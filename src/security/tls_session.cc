@@ -29,6 +29,9 @@ constexpr std::size_t kMaxEncryptBytes = 4 * kRecordBytes;
 /// More unsent bytes than this mean that the other side provokes TLS messages (alerts, handshakes) and does not read.
 constexpr std::size_t kMaxUnsentBytes = 4 * kMaxEncryptBytes;
 
+/// The buffer in which this thread has last encrypted. A new one would grow by copying, for each write.
+thread_local std::string spare_ciphertext;
+
 /// Explains an alert that the peer sent about our certificate; null for other reasons.
 const char* explain_alert(int reason) {
   switch (reason) {
@@ -78,6 +81,7 @@ struct TlsSession::Transport {
   }
 
   static int write(BIO* bio, const char* from, int size) {
+    if (session(bio).ciphertext_.empty()) session(bio).ciphertext_.swap(spare_ciphertext);
     session(bio).ciphertext_.append(from, static_cast<std::size_t>(size));
     return size;
   }
@@ -255,12 +259,17 @@ bool TlsSession::flush() {
     if (taken < 0) break;
     sent += static_cast<std::size_t>(taken);
   }
-  if (sent == ciphertext_.size()) {
-    std::string().swap(ciphertext_);
-    return true;
+  // A session keeps no more memory than its unsent bytes need.
+  const bool is_tight = ciphertext_.capacity() <= 2 * (ciphertext_.size() - sent);
+  if (is_tight) {
+    ciphertext_.erase(0, sent);
+  } else if (!ciphertext_.empty()) {
+    std::string used = ciphertext_.substr(sent);
+    used.swap(ciphertext_);
+    used.clear();
+    if (used.capacity() > spare_ciphertext.capacity()) spare_ciphertext.swap(used);
   }
-  ciphertext_.erase(0, sent);
-  return false;
+  return ciphertext_.empty();
 }
 
 void TlsSession::finish() {
