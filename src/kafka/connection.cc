@@ -18,7 +18,8 @@ namespace {
 
 constexpr std::size_t kLengthBytes = 4;
 /// Max bytes of one write to the socket. During a write the kernel defers the client's TCP acknowledgements. A client
-/// with a small receive window, as Kafka's Java client has, would wait until all of a large response is copied.
+/// with a small receive window, as Kafka's Java client has, would wait until all of a large response is copied. A
+/// client with a larger window gets half of it at a time, and so is woken less often.
 constexpr std::size_t kSocketWriteBytes = 64 * limits::kKiB;
 
 /// How often a throttled connection checks whether its quota has been raised.

@@ -265,12 +265,16 @@ std::uint32_t Socket::out_of_order_packets() const {
   return info.rcv_ooopack;
 }
 
-bool Socket::waits_for_reader() const {
-  constexpr std::uint32_t kSmallWindowBytes = 4'096;
+std::optional<std::size_t> Socket::receive_window() const {
   LongTcpInfo info{};
   socklen_t size = sizeof info;
-  return ::getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 && size == sizeof info &&
-         info.snd_wnd < kSmallWindowBytes;
+  const bool is_known = ::getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 && size == sizeof info;
+  return is_known ? std::optional<std::size_t>(info.snd_wnd) : std::nullopt;
+}
+
+bool Socket::waits_for_reader() const {
+  constexpr std::size_t kSmallWindowBytes = 4'096;
+  return receive_window().value_or(SIZE_MAX) < kSmallWindowBytes;
 }
 
 std::chrono::microseconds Socket::min_round_trip() const {

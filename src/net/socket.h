@@ -133,6 +133,8 @@ class Socket {
   bool loses_packets() const;
   /// How many packets have arrived after a gap, as after a loss. Always 0 before Linux 5.4.
   std::uint32_t out_of_order_packets() const;
+  /// How many bytes the other side has offered to take. Unknown before Linux 5.4.
+  std::optional<std::size_t> receive_window() const;
   /// The other side's receive buffer is full. Always false before Linux 5.4.
   bool waits_for_reader() const;
   /// The shortest that TCP has measured in the last minutes; zero if that is not known.

@@ -224,11 +224,13 @@ void ClientSession::resume_input() {
 }
 
 void ClientSession::write_output() {
-  if (socket_.awaiting_writable()) return;
+  if (output_.empty() || socket_.awaiting_writable()) return;
+  std::size_t max_bytes = max_write_bytes_;
+  if (output_.size() > max_bytes) max_bytes = std::max(max_bytes, socket_.receive_window().value_or(0) / 2);
   for (const std::size_t end = written_bytes() + kClientBytesPerTurn; !output_.empty();) {
     Socket::Error error;
     const bool yields = written_bytes() >= end;
-    const std::size_t size = yields ? 0 : socket_.write(output_.pieces(), error, max_write_bytes_);
+    const std::size_t size = yields ? 0 : socket_.write(output_.pieces(), error, max_bytes);
     if (yields || Socket::would_block(error)) {
       restart_reply_clock();
       socket_.await_writable([self = shared_from_this()] {
