@@ -11,6 +11,8 @@ namespace {
 
 constexpr auto kRetryPause = std::chrono::milliseconds(100);
 constexpr std::size_t kFirstCleanupSize = 16;
+/// After this number of moves a reader has gone or is slow, and to follow the end costs more than its own requests.
+constexpr std::size_t kMaxMovesWithoutWaiter = 4;
 
 void remove_expired(std::vector<PartitionTails::Waiter>& waiters) {
   std::erase_if(waiters, [](const PartitionTails::Waiter& each) { return each.waiter.expired(); });
@@ -56,12 +58,14 @@ void PartitionTails::watch(const metadata::PartitionPtr& partition, Offset beyon
 void PartitionTails::add_waiter(Tail& tail, const std::string& partition, Isolation isolation, Offset beyond,
                                 Waiter waiter) {
   if (!tail.watch) {
-    tail.watch = std::make_shared<TailWatch>(context_, partition, isolation, [&tail] { notify(tail); });
+    tail.watch = std::make_shared<TailWatch>(context_, partition, isolation,
+                                             [&tail](const auto& marks) { on_moved(tail, marks); });
     tail.stripe = metadata::View::stripe_of(partition);
     tail.cleanup_at = kFirstCleanupSize;
   }
   const bool is_lowest = tail.waiters.empty() || beyond < tail.lowest_awaited;
   tail.waiters.push_back(std::move(waiter));
+  tail.moves = 0;
   if (is_lowest) {
     tail.lowest_awaited = beyond;
     tail.watch->wait_for_more(beyond);
@@ -78,6 +82,15 @@ void PartitionTails::notify(Tail& tail) {
   tail.watched.reset();
   notify_waiters(tail.waiters);
   tail.waiters.clear();
+}
+
+/// The notified readers need the new end, and will soon wait at it. So the watch goes on at once, which saves them
+/// their own requests to the leader. It follows only one of the two watermarks, so it cannot keep them if they differ.
+void PartitionTails::on_moved(Tail& tail, const std::optional<Watermarks>& marks) {
+  notify(tail);
+  if (!marks || ++tail.moves > kMaxMovesWithoutWaiter || marks->last_stable != marks->high) return;
+  tail.end = marks;
+  tail.watch->wait_for_more(marks->high);
 }
 
 void PartitionTails::retry(Waiter waiter) {

@@ -61,9 +61,10 @@ class PartitionTails {
     std::shared_ptr<TailWatch> watch;
     std::size_t stripe = 0;               // stripe, from metadata::View::stripe_of()
     Offset lowest_awaited;                // the lowest offset that any waiter waits for
-    std::optional<Watermarks> end = {};   // as last known; cleared when it moves
+    std::optional<Watermarks> end = {};   // as last known, while `watch` waits for it to move
     metadata::PartitionPtr watched = {};  // as the waiters of watch() know it; null without any
     std::vector<Waiter> waiters = {};
+    std::size_t moves = 0;       // since the last waiter was added
     std::size_t cleanup_at = 0;  // remove expired waiters when there are this many
   };
 
@@ -71,6 +72,7 @@ class PartitionTails {
 
   void add_waiter(Tail& tail, const std::string& partition, Isolation isolation, Offset beyond, Waiter waiter);
   static void notify(Tail& tail);
+  static void on_moved(Tail& tail, const std::optional<Watermarks>& marks);
   void drop_unused();
 
   QueueContext context_;

@@ -4,8 +4,7 @@
 
 namespace walrus::broker {
 
-TailWatch::TailWatch(const QueueContext& context, std::string partition, Isolation isolation,
-                     std::function<void()> moved)
+TailWatch::TailWatch(const QueueContext& context, std::string partition, Isolation isolation, Moved moved)
     : context_(context),
       partition_(context.metadata, std::move(partition)),
       isolation_(isolation),
@@ -35,6 +34,7 @@ void TailWatch::send_query() {
   in_flight_ = true;
   query_epoch_ = partition->last().epoch;
   query_beyond_ = beyond_;
+  is_leader_remote_ = !context_.leader.local(*partition);
   context_.leader.await_end(*partition, isolation_, beyond_, limits::kMaxWatchWait,
                             [weak = weak_from_this(), query = ++query_](const Result<Watermarks>& marks) {
                               if (const auto self = weak.lock()) self->on_response(query, marks);
@@ -48,19 +48,28 @@ void TailWatch::on_response(std::uint64_t query, const Result<Watermarks>& marks
   if (!marks) return retry_.arm();
   retry_.cancel();
   if (marks->readable_end(isolation_) > beyond_) {
-    report();
+    report(*marks);
   } else {
     send_query();
   }
 }
 
-void TailWatch::report() {
+void TailWatch::report(const std::optional<Watermarks>& marks) {
   ++query_;
   in_flight_ = false;
   is_awaited_ = false;
+  marks_ = is_leader_remote_ ? marks : std::nullopt;
+  marks_epoch_ = query_epoch_;
   context_.loop.post([weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->moved_();
+    if (const auto self = weak.lock()) self->moved_(self->take_marks());
   });
+}
+
+std::optional<Watermarks> TailWatch::take_marks() {
+  if (!marks_) return std::nullopt;
+  const std::optional<Watermarks> marks = std::exchange(marks_, std::nullopt);
+  const metadata::PartitionPtr partition = partition_.find();
+  return partition && partition->last().epoch == marks_epoch_ ? marks : std::nullopt;
 }
 
 }  // namespace walrus::broker

@@ -325,6 +325,28 @@ TEST_F(PartitionReaderTest, FindsPositions) {
   EXPECT_EQ(found(any.find_end("none")).error().code, ErrorCode::kTopicNotFound);
 }
 
+TEST_F(PartitionReaderTest, AReaderAtAFollowerAsksTheLeaderForItsEndOnceForEachRecord) {
+  const std::size_t leader = create("a")->last().leader.value();
+  int requests = 0;
+  node(leader).transport.set_handler([&](NodeId from, io::Message message, io::Reply reply) {
+    requests += message.type == peer::WATCH ? 1 : 0;
+    node(leader).broker.handle(from, std::move(message), std::move(reply));
+  });
+  for (std::uint64_t offset = 0; offset < 3; ++offset) {
+    if (offset > 0) requests = 0;
+    PartitionReader::PartitionRead at_end = place("a", offset);
+    at_end.own_replica = true;
+    const auto empty = read(leader % 3 + 1, {at_end}, {.min_bytes = 0});  // as the first step of a Fetch
+    settle();
+    const auto parts = read(leader % 3 + 1, {at_end}, {.max_wait = 10s});
+    put(leader, "a", "x");
+    settle();
+    ASSERT_EQ(values(empty->at(0)) + values(parts->at(0)), "x");
+    EXPECT_EQ((*parts)[0]->end, Offset(offset + 1));
+    EXPECT_TRUE(offset == 0 || requests == 1) << requests;
+  }
+}
+
 TEST_F(PartitionReaderTest, FindsTheTimeOfARecordInACompressedBatch) {
   const metadata::PartitionPtr topic = create("a");
   storage::BatchBuilder builder;
