@@ -15,7 +15,8 @@ KafkaError FetchSession::begin(const FetchRequest& request, bool by_id, std::int
                                const std::shared_ptr<SessionPartitions>& in_shard) {
   response_kind_ = ResponseKind::kWithoutSession;
   if (request.session_epoch == kNoEpoch) {
-    if (request.session == id_) close();
+    if (id_ != 0 && request.session == id_) close();
+    if (id_ == 0) begin_implicit(request, by_id, in_shard);
     return KafkaError::kNone;
   }
   if (request.session_epoch == kFirstEpoch) {
@@ -45,31 +46,42 @@ KafkaError FetchSession::begin(const FetchRequest& request, bool by_id, std::int
 bool FetchSession::update(const FetchRequest& request) {
   for (const FetchRequest::Topic& topic : request.topics) {
     for (const FetchRequest::Partition& partition_request : topic.partitions) {
-      if (const auto known = by_key_.find({partition_request.index, topic.id, topic.name}); known != by_key_.end()) {
-        Entry& entry = *known->second;
-        if (entry.partition_request.leader_epoch != partition_request.leader_epoch) entry.watch.reset();
-        entry.partition_request = partition_request;
-        make_due(known->second);
-        continue;
-      }
-      if (in_shard_->count >= in_shard_->max) {
+      const auto entry = find_or_add(topic, partition_request.index, in_shard_->max);
+      if (!entry) {
         close();
         return false;
       }
-      ++in_shard_->count;
-      const auto entry = due_.insert(due_.end(), {std::string(topic.name), topic.id, partition_request});
-      by_key_.emplace(Key(partition_request.index, topic.id, entry->topic), entry);
+      set_request(*entry, partition_request);
     }
   }
   for (const FetchRequest::Forgotten& topic : request.forgotten) {
     for (const std::int32_t index : topic.partitions) {
-      const auto known = by_key_.extract({index, topic.id, topic.name});
-      if (known.empty()) continue;
-      (known.mapped()->is_idle ? idle_ : due_).erase(known.mapped());
-      --in_shard_->count;
+      if (const auto known = by_key_.find({index, topic.id, topic.name}); known != by_key_.end()) remove(known->second);
     }
   }
   return true;
+}
+
+std::optional<FetchSession::Entries::iterator> FetchSession::find_or_add(const FetchRequest::Topic& topic,
+                                                                         std::int32_t index, std::size_t max_count) {
+  if (const auto known = by_key_.find({index, topic.id, topic.name}); known != by_key_.end()) return known->second;
+  if (in_shard_->count >= max_count) return std::nullopt;
+  ++in_shard_->count;
+  const auto entry = due_.insert(due_.end(), {std::string(topic.name), topic.id, {.index = index}});
+  by_key_.emplace(Key(index, topic.id, entry->topic), entry);
+  return entry;
+}
+
+void FetchSession::set_request(Entries::iterator entry, const FetchRequest::Partition& partition_request) {
+  if (entry->partition_request.leader_epoch != partition_request.leader_epoch) entry->watch.reset();
+  entry->partition_request = partition_request;
+  make_due(entry);
+}
+
+void FetchSession::remove(Entries::iterator entry) {
+  by_key_.erase({entry->partition_request.index, entry->topic_id, entry->topic});
+  (entry->is_idle ? idle_ : due_).erase(entry);
+  --in_shard_->count;
 }
 
 void FetchSession::make_due(Entries::iterator entry) {
@@ -119,6 +131,7 @@ std::vector<FetchRequest::Topic> FetchSession::due_topics() {
   for (const Entry& entry : due_) {
     const bool same = !topics.empty() && topics.back().id == entry.topic_id && topics.back().name == entry.topic;
     if (!same) topics.push_back({.name = entry.topic, .id = entry.topic_id});
+    if (!same && topics.size() == 1) topics.back().partitions.reserve(due_.size());
     topics.back().partitions.push_back(entry.partition_request);
   }
   return topics;
@@ -139,6 +152,7 @@ void FetchSession::end(FetchResponse& response, std::span<metadata::PartitionPtr
                        const StartWatch& start_watch) {
   when_more_due_ = {};
   response.session = id_;
+  std::vector<FetchResponse::Partition*> read(listed_.size());
   auto next = due_.begin();
   auto next_caught_up = caught_up.begin();
   for (FetchResponse::Topic& topic : response.topics) {
@@ -155,16 +169,19 @@ void FetchSession::end(FetchResponse& response, std::span<metadata::PartitionPtr
       // Move it to the back, so that no partition starves when responses are full.
       const bool has_records = !partition.records.batches.empty();
       if (has_records) due_.splice(due_.end(), due_, entry);
-      if (has_records || changed || response_kind_ == ResponseKind::kFull) std::swap(*included++, partition);
+      if (has_records || changed || response_kind_ != ResponseKind::kIncremental) std::swap(*included++, partition);
+      if (response_kind_ == ResponseKind::kImplicit) read[entry->position] = &partition;
     }
     topic.partitions.erase(included, topic.partitions.end());
   }
+  if (response_kind_ == ResponseKind::kImplicit) response.topics = list_all(read);
   std::erase_if(response.topics, [](const FetchResponse::Topic& topic) { return topic.partitions.empty(); });
 }
 
 void FetchSession::close() {
   if (in_shard_) in_shard_->count -= by_key_.size();
   by_key_.clear();
+  listed_ = {};
   due_.clear();
   idle_.clear();
   id_ = 0;

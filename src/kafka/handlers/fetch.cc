@@ -67,7 +67,8 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
         connection_(caller.connection),
         authorizer_(caller.authorizer),
         user_(caller.user),
-        session_(caller.fetch_session->has_request() ? caller.fetch_session : nullptr),
+        kept_session_(caller.fetch_session),
+        session_(kept_session_->has_request() ? kept_session_.get() : nullptr),
         rack_(request.rack),
         request_max_bytes_(positive(request.max_bytes)),
         max_bytes_(std::min(request_max_bytes_, caller.max_reply_bytes)),
@@ -230,6 +231,8 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
   void respond(const Parts& parts) {
     if (deadline_) remove_denied();
     count_sent(parts);
+    const auto busy = std::ranges::count_if(readings_, [](const Reading& each) { return each.batches_sent > 0; });
+    kept_session_->note_busy(static_cast<std::size_t>(busy));
     if (session_) end_in_session(parts);
     responder_.send(response_);
   }
@@ -317,8 +320,9 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
   const std::weak_ptr<const void> connection_;
   const access::Authorizer* const authorizer_;
   const std::shared_ptr<access::Caller> user_;
-  const std::shared_ptr<FetchSession> session_;  // null for a request without one
-  std::optional<Caller> caller_;                 // kept in a session
+  const std::shared_ptr<FetchSession> kept_session_;  // of the connection
+  FetchSession* const session_;                       // the same; null for a request without one
+  std::optional<Caller> caller_;                      // kept in a session
   const std::string rack_;
   const std::size_t request_max_bytes_;
   const std::size_t max_bytes_;

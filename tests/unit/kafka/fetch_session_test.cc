@@ -3,11 +3,15 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <memory>
+#include <set>
 #include <vector>
 
+#include "io/random.h"
 #include "kafka/handlers/joint_response.h"
+#include "tests/fakes/test_seed.h"
 
 namespace walrus::kafka {
 namespace {
@@ -140,6 +144,79 @@ TEST_F(FetchSessionTest, IsNotBegunWithoutRoomAndGivesItsRoomBack) {
   EXPECT_THAT(begin(request_of(0, 2)), ElementsAre(0, 1));
   end(false);
   EXPECT_EQ(response_.session, 7);
+}
+
+constexpr auto kMany = static_cast<std::int32_t>(kMinImplicitPartitions);
+
+FetchRequest request_without_session(std::int32_t partitions = kMany) {
+  FetchRequest request = request_of(-1, partitions);
+  request.session = 0;
+  return request;
+}
+
+TEST_F(FetchSessionTest, ReadsOnlyWhatHasMovedForAClientWithoutSessionsButListsAll) {
+  FetchRequest request = request_without_session();
+  EXPECT_EQ(std::ssize(begin(request)), kMany);
+  end(true);
+  move(2);
+  move(7);
+  std::ranges::rotate(request.topics[0].partitions, request.topics[0].partitions.begin() + 5);
+  EXPECT_THAT(begin(request), ElementsAre(7, 2)) << "in the order of the request";
+  response_.topics[0].partitions[1].high_watermark = 9;
+  end(true);
+  EXPECT_EQ(response_.session, 0);
+  ASSERT_EQ(std::ssize(response_.topics.at(0).partitions), kMany);
+  for (std::int32_t position = 0; const auto& partition : response_.topics[0].partitions) {
+    EXPECT_EQ(partition.index, (5 + position++) % kMany);
+    EXPECT_EQ(partition.high_watermark, partition.index == 2 ? 9 : 0);
+  }
+}
+
+TEST_F(FetchSessionTest, KeepsNoImplicitSessionForFewPartitionsForRepeatedOnesOrInTheRoomOfOthers) {
+  const auto is_kept = [this](const FetchRequest& request) {
+    EXPECT_EQ(session_.begin(request, false, 7, in_shard_), KafkaError::kNone);
+    EXPECT_EQ(session_.size(), session_.has_request() ? kMinImplicitPartitions : 0);
+    return session_.has_request();
+  };
+  FetchRequest repeated = request_without_session();
+  repeated.topics[0].partitions.back().index = 0;
+  EXPECT_TRUE(is_kept(request_without_session()));
+  EXPECT_FALSE(is_kept(request_without_session(kMany - 1)));
+  EXPECT_FALSE(is_kept(repeated));
+  EXPECT_EQ(in_shard_->count, 0U);
+  session_.note_busy(1);
+  EXPECT_FALSE(is_kept(request_without_session()));
+  session_.note_busy(0);
+  in_shard_->count = in_shard_->max / 2;
+  EXPECT_FALSE(is_kept(request_without_session()));
+}
+
+TEST_F(FetchSessionTest, AnImplicitSessionReadsEveryPartitionThatCouldHaveNewsAtRandom) {
+  const std::uint64_t seed = test_seed();
+  SCOPED_TRACE(seed);
+  io::Random random(seed);
+  std::set<std::int32_t> quiet;  // read to the end by the last request, and not moved since
+  for (int round = 0; round < 500; ++round) {
+    FetchRequest request = request_without_session(2 * kMany);
+    auto& asked = request.topics[0].partitions;
+    for (int swaps = 0; swaps < 3; ++swaps) std::swap(asked[random.below(asked.size())], asked.back());
+    asked.resize(asked.size() - random.below(4));
+    asked[random.below(asked.size())].offset = random.below(2) == 0 ? 0 : 1;
+    std::vector<std::int32_t> expected;
+    for (const auto& partition : asked) {
+      if (!quiet.contains(partition.index) || partition.offset != 0) expected.push_back(partition.index);
+    }
+    ASSERT_EQ(begin(request), expected);
+    end(true);
+    ASSERT_TRUE(std::ranges::equal(response_.topics.at(0).partitions, asked, {}, &FetchResponse::Partition::index,
+                                   &FetchRequest::Partition::index));
+    ASSERT_EQ(in_shard_->count, asked.size());
+    quiet.clear();
+    for (const auto& partition : asked) quiet.insert(partition.index);
+    const std::int32_t moved = asked[random.below(asked.size())].index;
+    move(static_cast<std::uint32_t>(moved));
+    quiet.erase(moved);
+  }
 }
 
 }  // namespace
