@@ -27,6 +27,12 @@ constexpr double kFewOperationsPerSecond = 1'000;
 /// is a little too high, by the credit for bursts.
 constexpr std::uint64_t kCollapsedPercent = 48;
 constexpr Duration kPauseAfterCollapse = std::chrono::seconds(5);
+/// A trial costs a volume a third of its rate for one sample, so the intervals double.
+constexpr Duration kFirstTrial = std::chrono::seconds(2);
+constexpr Duration kLongestTrialInterval = std::chrono::seconds(32);
+constexpr Duration kTrialsRestartAfter = std::chrono::seconds(5);
+/// A disk that is saturated below this rate is slow beyond doubt.
+constexpr std::uint64_t kMinRateForTrial = 60'000'000;
 
 Duration time_for(std::uint64_t amount, std::uint64_t per_second) {
   if (per_second == 0) return Duration(0);
@@ -95,14 +101,27 @@ void Throughput::on_idle(TimePoint from, TimePoint to) {
 }
 
 void Throughput::judge_saturation(bool has_queue, TimePoint now) {
-  if (!is_saturated_) rate_at_saturation_ = bytes_per_second_;
+  if (!is_saturated_ || rate_at_saturation_ == 0) rate_at_saturation_ = bytes_per_second_;
   // While writers wait for another replica the disk is idle, which is no collapse.
   const Duration passed = now - sample_began_;
   const auto busy_percent = static_cast<std::uint64_t>(100 * std::max(passed - idle_, Duration(0)) / passed);
   const bool is_low =
       has_queue && bytes_per_second_ < rate_at_saturation_ / 100 * kCollapsedPercent / 100 * busy_percent;
   if (std::exchange(was_low_, is_low) && is_low) unsaturated_until_ = now + kPauseAfterCollapse;
-  is_saturated_ = has_queue && !has_collapsed(now);
+  if (has_queue) pause_for_trial(now);
+  is_saturated_ = has_queue && !is_paused(now);
+}
+
+/// Runs cost so much processor time that a fast disk which once seemed slow would never reach its rate again.
+void Throughput::pause_for_trial(TimePoint now) {
+  if (now - std::exchange(queued_at_, now) >= kTrialsRestartAfter || trial_interval_ == Duration(0)) {
+    trial_interval_ = kFirstTrial;
+    next_trial_ = now + trial_interval_;
+  }
+  if (now < next_trial_ || bytes_per_second_ < kMinRateForTrial) return;
+  unsaturated_until_ = std::max(unsaturated_until_, now + kThroughputSample);
+  trial_interval_ = std::min(2 * trial_interval_, kLongestTrialInterval);
+  next_trial_ = now + trial_interval_;
 }
 
 std::uint64_t Throughput::peak_bytes_per_second() const { return std::max(peak_of_period_, peak_of_previous_period_); }

@@ -57,14 +57,17 @@ class Throughput {
   /// `total` is the cost of all that the disk has done so far. `writers_queue`: the writers have more in flight than
   /// it serves at once. `was_saturated`: in the last seconds.
   void observe(DiskCost total, bool writers_queue, bool was_saturated, TimePoint now);
+  /// The store applies no remedy, so a fall of the throughput from here on is the disk's own, and no collapse.
+  void forget_rate_at_saturation() { rate_at_saturation_ = 0; }
   void on_idle(TimePoint from, TimePoint to);
 
   /// Of the last sample.
   std::uint64_t bytes_per_second() const { return bytes_per_second_; }
   /// In the last sample the writers mostly queued, and with large requests. False for a while if the throughput has
-  /// collapsed since then: what the store does about saturation has cost more than it saves.
+  /// collapsed since then: what the store does about saturation has cost more than it saves. Also false for a single
+  /// sample now and then, in which a fast disk can show that it does more without that remedy.
   bool is_saturated() const { return is_saturated_; }
-  bool has_collapsed(TimePoint now) const { return now < unsaturated_until_; }
+  bool is_paused(TimePoint now) const { return now < unsaturated_until_; }
   /// The highest rate since the disk became saturated.
   std::uint64_t saturated_peak() const { return saturated_peak_; }
   /// The highest rate of the last few minutes.
@@ -72,6 +75,7 @@ class Throughput {
 
  private:
   void judge_saturation(bool has_queue, TimePoint now);
+  void pause_for_trial(TimePoint now);
 
   TimePoint sample_began_{};
   DiskCost before_sample_;
@@ -83,6 +87,9 @@ class Throughput {
   bool was_low_ = false;  // the last sample was far below rate_at_saturation_
   std::uint64_t rate_at_saturation_ = 0;
   TimePoint unsaturated_until_{};
+  TimePoint queued_at_{};  // the end of the last sample in which the writers mostly queued
+  TimePoint next_trial_{};
+  Duration trial_interval_{0};
   TimePoint period_began_{};
   std::uint64_t peak_of_period_ = 0;
   std::uint64_t peak_of_previous_period_ = 0;

@@ -17,22 +17,10 @@ constexpr std::uint64_t kWritersPerOther = 4;
 constexpr int kScrubRestFactor = 7;
 constexpr Duration kMaxScrubRest = std::chrono::milliseconds(100);
 
-constexpr std::uint64_t kFastBytesPerSecond = 250'000'000;
-/// A disk that is saturated below this rate is not fast any more, as a volume whose credit for bursts is used up.
-constexpr std::uint64_t kSlowBytesPerSecond = kFastBytesPerSecond / 4;
-/// No volume behind a network transfers a piece this fast.
-constexpr Duration kFastLatency = std::chrono::microseconds(500);
-/// Nor does it complete a write of any size this fast.
-constexpr Duration kFastWalLatency = std::chrono::microseconds(300);
-/// How long a disk counts as fast while it is in use and shows no sign of that, since others may keep it busy.
-constexpr Duration kFastLasts = std::chrono::seconds(5);
-/// The rest of a longer time between two requests is no use of the disk.
-constexpr Duration kMaxGapInUse = std::chrono::milliseconds(100);
 /// How long a disk counts as saturated after the last sign of it. In each gap, records are written twice again.
 constexpr Duration kSaturationLasts = std::chrono::seconds(2);
-/// With less in flight to the WAL, as from one producer of a few partitions, runs would leave the disk idle between
-/// their syncs.
-constexpr std::uint64_t kPiecesToSaturate = 9;
+/// With less in flight to the WAL, runs would leave the disk idle between their syncs.
+constexpr std::uint64_t kPiecesToSaturate = 4;
 /// Fewer are enough if they take the disk this time, which is long against a sync. On such a disk admission allows no
 /// more.
 constexpr Duration kSaturatingQueue = std::chrono::milliseconds(20);
@@ -55,9 +43,7 @@ DiskScheduler::DiskScheduler(DiskSchedulerOptions options)
     : options_(options),
       piece_bytes_(options.piece_bytes),
       window_(options.piece_bytes),
-      stated_(options.bytes_per_second, options.operations_per_second) {
-  if (options.bytes_per_second >= kFastBytesPerSecond) fast_for_ = kFastLasts;
-}
+      stated_(options.bytes_per_second, options.operations_per_second) {}
 
 std::uint64_t DiskScheduler::weight_of(DiskCost cost) const {
   return std::max(cost.bytes, cost.operations * (options_.piece_bytes / 4));
@@ -222,30 +208,20 @@ void DiskScheduler::learn(const std::optional<DiskProbe>& probe, TimePoint now) 
   }
   DiskCost done = total_cost();
   done.bytes -= std::min(bytes_in_flight_ + wal_bytes_.load(std::memory_order_relaxed), done.bytes);
+  if (is_fast()) throughput_.forget_rate_at_saturation();
   throughput_.observe(done, writers_queue(now), is_saturated(now), now);
   other_work_.observe(bytes_of_other_work(), now);
   if (throughput_.is_saturated()) saturated_until_ = now + kSaturationLasts;
-  const bool is_full_at_low_rate = throughput_.is_saturated() && throughput_.bytes_per_second() < kSlowBytesPerSecond;
-  if (is_full_at_low_rate && options_.bytes_per_second == 0) fast_for_ = Duration(0);
-  if (throughput_.has_collapsed(now)) saturated_until_ = now;
-  const bool responds_fast = probe && probe->bytes >= options_.piece_bytes && !throughput_.is_saturated() &&
-                             std::max(probe->latency, window_.unloaded_latency(probe->operation)) < kFastLatency;
-  judge_speed(responds_fast || throughput_.bytes_per_second() >= kFastBytesPerSecond, now);
+  if (throughput_.is_paused(now)) saturated_until_ = now;
+  std::optional<Duration> piece_latency;
+  if (probe && probe->bytes >= options_.piece_bytes) {
+    piece_latency = std::max(probe->latency, window_.unloaded_latency(probe->operation));
+  }
+  speed_.on_throughput(throughput_.bytes_per_second(), throughput_.is_saturated(), piece_latency, now);
 }
 
-/// Needs no lock: an update that is lost between two threads changes the finding by little.
-void DiskScheduler::judge_speed(bool seems_fast, TimePoint now) {
-  if (options_.bytes_per_second != 0) return;  // a stated rate decides
-  constexpr auto kRelaxed = std::memory_order_relaxed;
-  const Duration used = std::clamp(now - used_at_.load(kRelaxed), Duration(0), kMaxGapInUse);
-  used_at_.store(now, kRelaxed);
-  fast_for_.store(seems_fast ? kFastLasts : std::max(fast_for_.load(kRelaxed) - used, Duration(0)), kRelaxed);
-}
-
-/// A disk whose rate is capped lets some writes through at once, however long the others wait.
 void DiskScheduler::on_wal_latency(Duration latency, TimePoint now) {
-  wal_pacer_.on_latency(latency);
-  judge_speed(latency < kFastWalLatency && !is_saturated(now), now);
+  speed_.on_wal_latency(latency, is_saturated(now), now);
   wal_latency_.store(latency, std::memory_order_relaxed);
   if (latency < kSaturatingQueue) return;
   // Behind such writes, few other requests end.

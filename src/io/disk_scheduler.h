@@ -16,6 +16,7 @@
 
 #include "io/disk_class.h"
 #include "io/disk_rates.h"
+#include "io/disk_speed.h"
 #include "io/disk_window.h"
 #include "io/loop.h"
 #include "io/wal_pacer.h"
@@ -80,8 +81,7 @@ class DiskScheduler {
   std::uint64_t piece_bytes() const { return piece_bytes_.load(std::memory_order_relaxed); }
   Duration deadline(DiskOperation operation) const;
 
-  /// The disk is so fast that reading it again costs less than filling the page cache. False until it has shown that.
-  bool is_fast() const { return fast_for_.load(std::memory_order_relaxed) > Duration(0); }
+  bool is_fast() const { return speed_.is_fast(); }
   /// The disk's bandwidth is what limits the writers.
   bool is_saturated(TimePoint now) const { return now < saturated_until_.load(std::memory_order_relaxed); }
   /// The disk transfers so much within `latency` that a write which takes that long waits for others: for many writes,
@@ -117,7 +117,6 @@ class DiskScheduler {
   std::uint64_t window_bytes() const;
   bool writers_queue(TimePoint now) const;
   void learn(const std::optional<DiskProbe>& probe, TimePoint now);
-  void judge_speed(bool seems_fast, TimePoint now);
   DiskCost total_cost() const;
   std::uint64_t bytes_of_other_work() const;
   std::uint64_t writers_weight() const { return urgent_weight_ + wal_bytes_.load(std::memory_order_relaxed); }
@@ -126,11 +125,10 @@ class DiskScheduler {
   std::array<Counters, kDiskClasses> counters_;
   std::atomic<std::uint64_t> wal_bytes_{0};  // in flight
   std::atomic<std::uint64_t> piece_bytes_;
-  std::atomic<Duration> fast_for_{};     // how much longer the disk may be in use without a sign of speed
   std::atomic<Duration> wal_latency_{};  // of the last write
-  std::atomic<TimePoint> used_at_{};
   std::atomic<TimePoint> saturated_until_{};
-  WalPacer wal_pacer_{options_.operations_per_second};
+  DiskSpeed speed_{options_.bytes_per_second};
+  WalPacer wal_pacer_{options_.operations_per_second, speed_};
 
   mutable std::mutex mutex_;  // guards the members below
   std::array<ClassQueue, kDiskClasses> queues_;

@@ -8,8 +8,6 @@ namespace {
 
 /// What a cloud volume has unless more is paid for. Assumed for a disk whose writes are all as slow as a volume's.
 constexpr std::uint64_t kVolumeOperationsPerSecond = 3'000;
-constexpr Duration kVolumeLatency = std::chrono::microseconds(600);
-constexpr std::uint32_t kSlowWritesOfAVolume = 1'000;
 /// The logs' part of the operations. With the writes of the segment files that makes about half.
 constexpr std::uint64_t kLogPercent = 40;
 /// A larger write is worth its operation: the bandwidth runs short first.
@@ -26,19 +24,12 @@ Duration turn_interval(std::uint64_t operations_per_second) {
 
 }  // namespace
 
-WalPacer::WalPacer(std::uint64_t operations_per_second)
-    : is_stated_(operations_per_second != 0), interval_(turn_interval(operations_per_second)) {}
-
-/// An update that is lost between two threads changes the finding by little.
-void WalPacer::on_latency(Duration latency) {
-  const std::uint32_t before = slow_writes_.load(std::memory_order_relaxed);
-  const std::uint32_t after = latency < kVolumeLatency ? 0 : std::min(before + 1, kSlowWritesOfAVolume);
-  if (after != before) slow_writes_.store(after, std::memory_order_relaxed);
-}
+WalPacer::WalPacer(std::uint64_t operations_per_second, const DiskSpeed& speed)
+    : is_stated_(operations_per_second != 0), interval_(turn_interval(operations_per_second)), speed_(speed) {}
 
 bool WalPacer::paces(std::uint64_t bytes) const {
   if (bytes >= kPacedWriteBytes) return false;
-  return is_stated_ || slow_writes_.load(std::memory_order_relaxed) == kSlowWritesOfAVolume;
+  return is_stated_ || speed_.is_volume();
 }
 
 TimePoint WalPacer::take_turn(const void* log, TimePoint now) {

@@ -9,17 +9,16 @@
 #include <atomic>
 #include <cstdint>
 
+#include "io/disk_speed.h"
 #include "io/loop.h"
 
 namespace walrus::io {
 
 class WalPacer {
  public:
-  /// `operations_per_second`: the disk's limit; 0: not stated.
-  explicit WalPacer(std::uint64_t operations_per_second);
+  /// `operations_per_second`: the disk's limit; 0: not stated. `speed` outlives the pacer.
+  WalPacer(std::uint64_t operations_per_second, const DiskSpeed& speed);
 
-  /// For each write of a log that has succeeded.
-  void on_latency(Duration latency);
   /// Whether a write of this size needs a turn: it is small, and the disk's operations are scarce.
   bool paces(std::uint64_t bytes) const;
   /// When the next write of `log` may start. A log that is alone never waits: it has at most two writes in flight.
@@ -28,7 +27,7 @@ class WalPacer {
  private:
   const bool is_stated_;
   const Duration interval_;
-  std::atomic<std::uint32_t> slow_writes_{0};  // in a row
+  const DiskSpeed& speed_;
   std::atomic<const void*> last_log_{nullptr};
   std::atomic<TimePoint> shared_until_{};
   std::atomic<TimePoint> last_turn_{};

@@ -219,11 +219,40 @@ TEST_F(DiskLoads, ALocalDiskIsKnownByItsSmallWritesAndStaysFastThroughPausesAndB
   EXPECT_TRUE(scheduler_->is_fast());
   volume_.set_limits({});
   world_.run_for(1h);
-  flood_wal();
+  keep_writing(add_shard(), DiskClass::kRepair);
   world_.run_for(3s);
   EXPECT_TRUE(scheduler_->is_fast());
   world_.run_for(3s);
   EXPECT_FALSE(scheduler_->is_fast());
+}
+
+TEST_F(DiskLoads, WritersNoticeWithinHalfASecondThatAVolumesBurstHasEnded) {
+  volume_.set_limits(kNvme);
+  flood_wal();
+  keep_writing(add_shard(), DiskClass::kFlush);
+  world_.run_for(1s);
+  ASSERT_TRUE(scheduler_->is_fast());
+  volume_.set_limits({});
+  world_.run_for(500ms);
+  EXPECT_TRUE(scheduler_->is_saturated(world_.now()));
+  EXPECT_FALSE(scheduler_->is_fast());
+}
+
+TEST_F(DiskLoads, SaturationPausesForATrialAtGrowingIntervals) {
+  flood_wal();
+  keep_writing(add_shard(), DiskClass::kFlush);
+  world_.run_for(1s);
+  int trials = 0;
+  Duration paused{0};
+  bool was_saturated = true;
+  for (const TimePoint end = world_.now() + 70s; world_.now() < end;) {
+    world_.run_for(50ms);
+    const bool is_saturated = scheduler_->is_saturated(world_.now());
+    trials += std::exchange(was_saturated, is_saturated) && !is_saturated ? 1 : 0;
+    paused += is_saturated ? 0ms : 50ms;
+  }
+  EXPECT_EQ(trials, 5);
+  EXPECT_LE(paused, 5 * 300ms);
 }
 
 TEST(DiskWindow, DoesNotTakeItsOwnQueueForTheLatencyOfTheDisk) {

@@ -13,17 +13,19 @@ using namespace std::chrono_literals;
 constexpr TimePoint kPacerStart = TimePoint() + 1h;
 
 TEST(WalPacer, PacesSmallWritesWhileAllWritesAreAsSlowAsAVolumes) {
-  WalPacer pacer(0);
+  DiskSpeed speed(0);
+  const WalPacer pacer(0, speed);
   EXPECT_FALSE(pacer.paces(4'096));
-  for (int i = 0; i < 1'000; ++i) pacer.on_latency(1ms);
+  for (int i = 0; i < 1'000; ++i) speed.on_wal_latency(1ms, false, kPacerStart);
   EXPECT_TRUE(pacer.paces(4'096));
   EXPECT_FALSE(pacer.paces(1 << 20));
-  pacer.on_latency(400us);
+  speed.on_wal_latency(400us, false, kPacerStart);
   EXPECT_FALSE(pacer.paces(4'096));
 }
 
 TEST(WalPacer, GivesTheLogsTwoFifthsOfTheStatedOperationsAfterABurst) {
-  WalPacer pacer(1'000);
+  const DiskSpeed speed(0);
+  WalPacer pacer(1'000, speed);
   EXPECT_TRUE(pacer.paces(4'096));
   const std::array<int, 8> logs{};
   for (const int& log : logs) EXPECT_LE(pacer.take_turn(&log, kPacerStart), kPacerStart);
@@ -33,7 +35,8 @@ TEST(WalPacer, GivesTheLogsTwoFifthsOfTheStatedOperationsAfterABurst) {
 }
 
 TEST(WalPacer, CountsWritesInARowOfALogThatIsNotAlone) {
-  WalPacer pacer(100);
+  const DiskSpeed speed(0);
+  WalPacer pacer(100, speed);
   const std::array<int, 2> logs{};
   pacer.take_turn(&logs.front(), kPacerStart);
   for (int i = 0; i < 17; ++i) pacer.take_turn(&logs.back(), kPacerStart);
@@ -41,7 +44,8 @@ TEST(WalPacer, CountsWritesInARowOfALogThatIsNotAlone) {
 }
 
 TEST(WalPacer, NeverDelaysALogThatIsAlone) {
-  WalPacer pacer(100);
+  const DiskSpeed speed(0);
+  WalPacer pacer(100, speed);
   const int log = 0;
   for (int i = 0; i < 1'000; ++i) ASSERT_LE(pacer.take_turn(&log, kPacerStart), kPacerStart);
 }
