@@ -18,9 +18,11 @@ struct FlushState {
   enum class Work : std::uint8_t { kIdle, kQueued, kRunning };
 
   LogMarks log_marks;
-  std::uint64_t write_goal = 0;      ///< position up to which the segment is to be written to its file
-  std::uint64_t sync_goal = 0;       ///< position up to which it is to be synced
-  std::uint64_t unwritten = 0;       ///< its share of SegmentFlusher::unwritten_bytes_
+  std::uint64_t write_goal = 0;  ///< position up to which the segment is to be written to its file
+  std::uint64_t sync_goal = 0;   ///< position up to which it is to be synced
+  std::uint64_t unwritten = 0;   ///< its share of SegmentFlusher::unwritten_bytes_
+  /// The most that writers have had waiting for a run, since gathering last ended for lack of batches.
+  std::uint64_t writers_bytes = 0;
   std::uint64_t run_end = 0;         ///< end of the last run that bypasses the WAL (wal_bypass.h)
   std::uint64_t reference_file = 0;  ///< the WAL file with the segment's last durable reference; 0: none
   std::uint64_t last_wal_file = 0;   ///< the last WAL file with a durable batch of it; 0: none in this process

@@ -37,7 +37,9 @@ Status WalBypass::append(WalEntry entry) {
   if (deferred.batches.empty()) deferred.of_copy = entry.segment->is_copy();
   flusher_.on_deferred(entry.batch.size(), deferred.of_copy);
   deferred.last_added = context_->loop.turn_time();
+  std::uint64_t& in_flight = entry.segment->flush_state().writers_bytes;
   deferred.batches.push_back(std::move(entry));
+  in_flight = std::max(in_flight, deferred.bytes());
   wake();
   return {};
 }
@@ -119,9 +121,14 @@ void WalBypass::gather(Deferred& deferred) {
   if (deferred.bytes() >= full_bytes) return start_run(deferred);
   const WalEntry& first = deferred.batches.front();
   if (first.segment->durable().position < first.position) return;  // wake() follows when those batches are durable
+  const bool is_worth_run = deferred.bytes() >= full_bytes / kSmallestRunDivisor;
+  FlushState& state = first.segment->flush_state();
   if (context_->loop.turn_time() - deferred.last_added >= kGatherTime) {
-    return deferred.bytes() >= full_bytes / kSmallestRunDivisor ? start_run(deferred) : fall_back(deferred);
+    state.writers_bytes = deferred.bytes();
+    return is_worth_run ? start_run(deferred) : fall_back(deferred);
   }
+  // The writers send no more until these batches are acknowledged. Half a batch allows for their varying sizes.
+  if (is_worth_run && deferred.bytes() + first.batch.size() / 2 >= state.writers_bytes) return start_run(deferred);
   if (!gathering_.armed()) gathering_ = context_->loop.after(kGatherTime, [this] { wake(); });
 }
 
