@@ -134,8 +134,6 @@ inline constexpr auto kStorageRetryInterval = 500ms;  ///< between two checks fo
 inline constexpr std::size_t kMaxUnwrittenBytes = 16 * kMiB;  ///< durable but not yet in segment files, per shard
 /// A segment is written out when this much of it is unwritten.
 inline constexpr std::size_t kSegmentWriteBytes = 768 * kKiB;
-/// From this size on the whole blocks of a write bypass the page cache.
-inline constexpr std::size_t kSegmentDirectBytes = 64 * kKiB;
 /// A segment file is synced when this much was written since the last sync.
 inline constexpr std::size_t kSegmentSyncBytes = 16 * kMiB;
 /// Segments are synced once the WAL contains this many bytes for each of them.
@@ -144,8 +142,6 @@ inline constexpr std::size_t kSegmentWorthSyncBytes = 512 * kKiB;
 inline constexpr std::size_t kWalMaxKeptFiles = 8;
 inline constexpr std::size_t kSegmentReadBytes = 1 * kMiB;       ///< max size of one read of a file
 inline constexpr std::size_t kSegmentReadAheadBytes = 1 * kMiB;  ///< read ahead for a sequential reader
-inline constexpr auto kReadCacheLife = 5s;                       ///< lifetime of a chunk in the read cache
-inline constexpr auto kReadAheadReservation = 250ms;  ///< how long a chunk that was read ahead is safe from eviction
 /// With at least this number of small files or directories, a stop and a recovery sync them together.
 inline constexpr std::size_t kMinSyncedTogether = 256;
 inline constexpr std::size_t kSegmentFlushesInFlight = 16;  ///< segments written and synced at a time, per shard

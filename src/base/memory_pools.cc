@@ -27,7 +27,7 @@ constexpr auto kAmounts = std::to_array<AmountRow>({
     {&MemoryAmounts::unwritten, memory_pool("storage")},
     {&MemoryAmounts::unsent_batches, memory_pool("replication")},
     {&MemoryAmounts::follower_windows, memory_pool("replication")},
-    {&MemoryAmounts::read_cache, memory_pool("caches")},
+    {&MemoryAmounts::read_ahead, memory_pool("caches")},
     {&MemoryAmounts::state_texts, memory_pool("caches")},
     {&MemoryAmounts::cursor_caches, memory_pool("caches"), Scope::kNode},
     {&MemoryAmounts::indexes, memory_pool("indexes")},

@@ -26,7 +26,7 @@ struct MemoryAmounts {
   std::size_t unwritten = 0;  ///< in the WAL, but not yet in segment files
   std::size_t unsent_batches = 0;
   std::size_t follower_windows = 0;
-  std::size_t read_cache = 0;
+  std::size_t read_ahead = 0;   ///< the buffers of reads that fill the page cache
   std::size_t indexes = 0;      ///< of segments
   std::size_t state_texts = 0;  ///< cached replies to STATE
   std::size_t decompressed = 0;
@@ -61,7 +61,7 @@ inline constexpr MemoryAmounts kLargestMemory{.large_frames = 256 * limits::kMiB
                                               .unwritten = 96 * limits::kMiB,
                                               .unsent_batches = 32 * limits::kMiB,
                                               .follower_windows = 48 * limits::kMiB,
-                                              .read_cache = 32 * limits::kMiB,
+                                              .read_ahead = 32 * limits::kMiB,
                                               .indexes = 512 * limits::kMiB,
                                               .state_texts = 32 * limits::kMiB,
                                               .decompressed = 64 * limits::kMiB,

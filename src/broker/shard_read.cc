@@ -172,6 +172,7 @@ void ShardRead::read(std::uint32_t index, const metadata::PartitionPtr& partitio
   };
   const bool is_below_end = fetch.end && fetch.from < fetch.end->readable_end(bounds_.isolation);
   if (storage::Segment* const replica = is_below_end ? own_replica(fetch, *partition) : nullptr) {
+    replica->expect_readers();
     return read_own_replica(context(), partition, *replica, *fetch.end, fetch.from, bytes, bounds_.isolation,
                             std::move(done));
   }

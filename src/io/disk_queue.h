@@ -48,7 +48,6 @@ class DiskQueue final : private DiskScheduler::Client {
   void set_urgent_flush_bytes(std::uint64_t bytes);
   bool is_flush_urgent() const { return max_urgent_ >= scheduler_->piece_bytes(); }
 
-  bool is_disk_fast() const { return scheduler_->is_fast(); }
   const DiskScheduler& scheduler() const { return *scheduler_; }
 
   /// No callback runs from now on, and requests that have not started are dropped.

@@ -45,7 +45,7 @@ node::Options node_options(const Config& config, io::Disk& disk, const Uuid& dis
                      .max_unwritten_bytes = std::min(config.memory.unwritten / 3, limits::kMaxUnwrittenBytes),
                      .max_unwritten_stalled_bytes = config.memory.unwritten,
                      .max_read_buffer_bytes = config.memory.disk_reads,
-                     .read_cache_bytes = config.memory.read_cache,
+                     .read_ahead_bytes = config.memory.read_ahead,
                      .max_index_bytes = config.memory.indexes,
                      .max_segment_files = storage::share_of_open_files(disk, config.shards)},
           .kafka = {.address = listeners.empty() ? "" : listeners.front().advertised,

@@ -62,7 +62,7 @@ void add_disk_series(Exposition& out, const NodeMetrics& metrics) {
   out.gauge("disk_window_bytes", "bytes of reads and background work that may be in flight", data.window_bytes);
   out.gauge("disk_peak_bytes_per_second", "the data volume's highest throughput of the last minutes",
             data.peak_bytes_per_second);
-  out.gauge("disk_fast", "1 while large reads and writes bypass the page cache", data.is_fast ? 1 : 0);
+  out.gauge("disk_fast", "1 while the data volume is as fast as a local SSD", data.is_fast ? 1 : 0);
   out.gauge("wal_free_bytes", "free space on the volume of the write-ahead logs",
             metrics.wal_free_bytes.value_or(metrics.disk_free_bytes));
 }

@@ -52,12 +52,13 @@ struct EngineOptions {
   /// Whether the segment's end is recorded elsewhere, so that the replica is checked against that record.
   std::function<bool(SegmentKey)> has_recorded_end = [](SegmentKey) { return false; };
   std::size_t segment_write_bytes = limits::kSegmentWriteBytes;
-  std::size_t segment_direct_bytes = limits::kSegmentDirectBytes;  ///< SIZE_MAX: all writes use the page cache
+  /// Without readers, the whole blocks of a write of this size bypass the page cache. SIZE_MAX: none do.
+  std::size_t segment_direct_bytes = 64 * limits::kKiB;
   std::size_t segment_worth_sync_bytes = limits::kSegmentWorthSyncBytes;
   std::size_t max_unwritten_bytes = limits::kMaxUnwrittenBytes;
   std::size_t max_unwritten_stalled_bytes = kLargestMemory.unwritten;  ///< replaces it when the disk is slow
   std::size_t max_read_buffer_bytes = kLargestMemory.disk_reads;
-  std::size_t read_cache_bytes = 0;  ///< 0: all reads go through the page cache, as in an embedded store
+  std::size_t read_ahead_bytes = 0;  ///< in flight; 0: the kernel is asked to read ahead, as in an embedded store
   std::size_t index_interval_bytes = limits::kIndexIntervalBytes;
   std::size_t max_index_bytes = kLargestMemory.indexes;  ///< in memory
   std::size_t min_synced_together = limits::kMinSyncedTogether;

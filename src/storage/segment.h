@@ -115,7 +115,7 @@ class Segment {
   /// Marks the segment as a copy that repair or cleaning makes. Its file is written in that class, and its batches
   /// bypass the WAL whatever their size, if enough of them are appended in one turn of the loop.
   virtual void set_copied_by(io::DiskClass) {}
-  /// Readers come to this replica. On a slow disk what is written to its file stays in the page cache.
+  /// Consumers read from this replica, so what is written to its file stays in the page cache.
   virtual void expect_readers() {}
   /// For a copy, which must not fill the memory that writers need: `done` runs once at most `max_bytes` are not durable
   /// yet, and about as many not in the file, or once the segment has failed or is gone. It may run before the call

@@ -103,7 +103,7 @@ class ShardStore {
   virtual bool awaits_segment_writes() const { return false; }
   /// The load on the WAL's disk explains that a write takes this long.
   virtual bool has_queue_of(io::Duration /*latency*/) const { return false; }
-  /// The amounts `wal_queue`, `unwritten` and `read_cache`.
+  /// The amounts `wal_queue`, `unwritten` and `read_ahead`.
   virtual MemoryAmounts memory() const { return {}; }
   /// When a write of the WAL has last completed.
   virtual io::TimePoint written_at() const { return io::TimePoint::min(); }

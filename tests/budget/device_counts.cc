@@ -45,7 +45,7 @@ class Node {
     storage::BatchBuilder builder;
     for (std::size_t i = 0; i < records; ++i) builder.add(std::string(1'024, 'x'), 1);
     batch_ = builder.finish(Offset(0));
-    const storage::EngineOptions engine{.read_cache_bytes = kLargestMemory.read_cache,
+    const storage::EngineOptions engine{.read_ahead_bytes = kLargestMemory.read_ahead,
                                         .scheduler = std::make_shared<io::DiskScheduler>()};
     for (std::uint32_t shard = 0; shard < shards; ++shard) {
       stores_.push_back(storage::open_shard_store(volume_, loop_, {"/node", shard, engine}).value());
@@ -196,6 +196,7 @@ DeviceCosts copy_of_a_segment() {
 const std::vector<std::pair<std::string, std::function<DeviceCosts()>>> kLoads = {
     {"16k-batches-at-30-mb-s", [] { return paced_writes(12, 15, 30 * kMb, 8s); }},
     {"16k-batches-full-speed", [] { return writes_at_full_speed(15, 10); }},
+    {"16k-batches-one-producer", [] { return writes_at_full_speed(15, 5); }},
     {"900k-batches-full-speed", [] { return writes_at_full_speed(880, 1); }},
     {"1000-partitions-10-mb-s", [] { return paced_writes(1'000, 1, 10 * kMb, 60s); }},
     {"11-mb-s-on-1-shard", [] { return small_batches(1); }},

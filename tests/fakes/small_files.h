@@ -16,7 +16,7 @@ inline EngineOptions small_files() {
   options.segment_write_bytes = 8 * limits::kKiB;
   options.segment_direct_bytes = limits::kDirectAlignment;
   options.index_interval_bytes = 1 * limits::kKiB;
-  options.read_cache_bytes = 64 * limits::kKiB;
+  options.read_ahead_bytes = 64 * limits::kKiB;
   return options;
 }
 

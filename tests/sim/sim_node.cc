@@ -53,10 +53,10 @@ node::Options SimNode::node_options() const {
                                    .replication_factor = options_.replication_factor,
                                    .segment_entries = options_.segment_entries,
                                    .fsync = options_.fsync},
-                        // Small segments have several chunks for the read cache.
+                        // Small segments have several entries in their index, and are read ahead.
                         .engine = {.wal_file_bytes = options_.small_log_files ? limits::kMiB : limits::kWalFileBytes,
                                    .wal_erase_delay = std::chrono::milliseconds(100),
-                                   .read_cache_bytes = 64 * limits::kKiB,
+                                   .read_ahead_bytes = 64 * limits::kKiB,
                                    .index_interval_bytes = 256},
                         .disk = {.piece_bytes = limits::kDirectAlignment},  // so that requests are cut, and wait
                         .restart_wait = options_.restart_wait,

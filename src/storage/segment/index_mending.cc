@@ -52,7 +52,7 @@ Result<std::string> IndexMending::mend_complete(const SegmentIndex& rebuilt) {
   (void)segment_.index_.decode(whole);
   segment_.index_loaded_ = segment_.index_complete_ = true;
   segment_.note_index();
-  segment_.content_id_ = context.read_cache.new_content_id();  // chunks end at other entries now
+  ++segment_.content_id_;
   return damage.empty() ? damage : segment_.index_path_ + ": " + damage;
 }
 

@@ -24,12 +24,12 @@ Status PageWriter::open_direct() {
   return {};
 }
 
-/// A direct write spares the processor. A slow disk is the scarcer of the two, though: it should not have to read
-/// again what readers will ask for, nor write a small run's first and last block apart.
+/// A direct write spares the processor, and leaves the page cache to what consumers will ask for. But it would make the
+/// disk write a small run's first and last block apart.
 bool PageWriter::writes_direct(std::uint64_t position, std::uint64_t bytes, bool is_run) const {
   const std::uint64_t whole_blocks = SegmentWrite::whole_blocks(position, bytes);
   if (whole_blocks == 0 || whole_blocks < context_.options.segment_direct_bytes) return false;
-  if (context_.queue.is_disk_fast() || is_copy()) return true;
+  if (is_copy()) return true;
   return !has_readers_ && !(is_run && bytes < context_.options.wal_bypass_bytes);
 }
 

@@ -15,8 +15,8 @@
 #include "storage/segment.h"
 #include "storage/segment/file_cache.h"
 #include "storage/segment/index_cache.h"
+#include "storage/segment/read_ahead.h"
 #include "storage/segment/read_budget.h"
-#include "storage/segment/read_cache.h"
 #include "storage/segment/segment_write.h"
 
 namespace walrus::storage {
@@ -35,7 +35,7 @@ struct SegmentContext {
   io::DiskQueue queue{loop, options.scheduler};
   ReadBudget read_buffers{options.max_read_buffer_bytes};
   ReadBudget read_files{std::max(options.max_segment_files / 8, kMinReadFiles)};
-  ReadCache read_cache{loop, options.read_cache_bytes};
+  ReadAhead read_ahead{loop, queue, options.read_ahead_bytes};
   IndexCache indexes{options.max_index_bytes};
   Status takes_appends = {};           ///< ShardStore::refuse_appends()
   AppendObserver* observer = nullptr;  ///< ShardStore::observe_appends()
@@ -44,7 +44,7 @@ struct SegmentContext {
   MemoryAmounts memory() const {
     return {.disk_reads = read_buffers.in_use(),
             .unwritten = buffers->memory_bytes(),
-            .read_cache = read_cache.bytes(),
+            .read_ahead = read_ahead.bytes(),
             .indexes = indexes.bytes()};
   }
   /// Also drops the reads that wait, which hold this context.
@@ -53,7 +53,7 @@ struct SegmentContext {
     queue.close();
     read_buffers.clear();
     read_files.clear();
-    read_cache.clear();
+    read_ahead.clear();
   }
 };
 

@@ -9,8 +9,8 @@
 #include "io/stored_file.h"
 #include "storage/layout.h"
 #include "storage/quarantine.h"
-#include "storage/segment/cached_read.h"
 #include "storage/segment/file_ends.h"
+#include "storage/segment/segment_read.h"
 #include "storage/volume.h"
 
 namespace walrus::storage {
@@ -172,13 +172,10 @@ void SegmentFile::read(io::DiskClass disk_class, Offset from, Offset limit, std:
   note_index();
   // A reader that continues needs no index. Many such readers would take turns to load theirs.
   const bool continues = !index_loaded_ && from > base_ && locate(from).offset == from;
-  if (index_loaded_ || continues) {
-    return CachedRead::start(shared_from_this(), disk_class, from, limit, max_bytes, std::move(done));
-  }
-  load_index(disk_class,
-             [self = shared_from_this(), disk_class, from, limit, max_bytes, done = std::move(done)]() mutable {
-               CachedRead::start(self, disk_class, from, limit, max_bytes, std::move(done));
-             });
+  const auto read =
+      std::make_shared<SegmentRead>(shared_from_this(), disk_class, from, limit, max_bytes, std::move(done));
+  if (index_loaded_ || continues) return read->start();
+  load_index(disk_class, [read] { read->start(); });
 }
 
 void SegmentFile::find_time(std::int64_t timestamp_ms, std::move_only_function<void(Offset)> done) {

@@ -28,7 +28,6 @@
 #include "storage/segment/segment_context.h"
 #include "storage/segment/segment_index.h"
 #include "storage/segment/segment_scan.h"
-#include "storage/segment/segment_write.h"
 
 namespace walrus::storage {
 
@@ -106,7 +105,6 @@ class SegmentFile final : public std::enable_shared_from_this<SegmentFile>, priv
   const SegmentIndex& index() const { return index_; }
 
  private:
-  friend class CachedRead;
   friend class IndexMending;
   friend class SegmentRead;
 
@@ -134,7 +132,7 @@ class SegmentFile final : public std::enable_shared_from_this<SegmentFile>, priv
   const std::string data_path_;
   const std::string index_path_;
 
-  std::uint64_t content_id_ = context_->read_cache.new_content_id();
+  std::uint64_t content_id_ = 0;  // changes when the file is cut, or its index is replaced
   OffsetPosition written_;
   OffsetPosition synced_;
   FileCache::FilePtr dirty_;  // the open file while it holds writes that are not synced

@@ -59,7 +59,7 @@ Status SegmentFile::cut_files(OffsetPosition to) {
   synced_ = {base_, 0};
   cut_unsynced_ = true;
   read_ends_ = {};
-  content_id_ = context_->read_cache.new_content_id();
+  ++content_id_;
   index_.cut(to.position);
   const IndexEntry last = index_.last_before(to.position);
   const auto note = [this](const BatchHeader& batch, std::uint64_t position) { index_.note(batch, position); };

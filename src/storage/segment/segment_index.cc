@@ -59,14 +59,6 @@ std::uint64_t SegmentIndex::position_after(Offset offset) const {
   return after == entries_.end() ? UINT64_MAX : after->position;
 }
 
-std::optional<ChunkRange> SegmentIndex::chunk_with(Offset offset) const {
-  const std::uint64_t multiple = find(offset).position / chunk_bytes() * chunk_bytes();
-  const auto end = std::ranges::lower_bound(entries_, multiple + chunk_bytes(), {}, &IndexEntry::position);
-  if (end == entries_.end()) return std::nullopt;
-  if (multiple == 0) return ChunkRange{{.offset = base_}, *end};
-  return ChunkRange{*std::ranges::lower_bound(entries_, multiple, {}, &IndexEntry::position), *end};
-}
-
 void SegmentIndex::cut(std::uint64_t position) {
   std::erase_if(entries_, [&](const IndexEntry& entry) { return entry.position >= position; });
   go_back_to_last_entry();

@@ -27,12 +27,6 @@ struct IndexEntry {
   friend bool operator==(const IndexEntry&, const IndexEntry&) = default;
 };
 
-/// The whole batches between two entries.
-struct ChunkRange {
-  IndexEntry begin;
-  IndexEntry end;
-};
-
 /// What a sealed segment's index ends with.
 struct IndexFooter {
   Offset end;
@@ -56,10 +50,6 @@ class SegmentIndex {
   IndexEntry last_before(std::uint64_t position) const;
   /// Position of the first entry after `offset`; UINT64_MAX when there is none.
   std::uint64_t position_after(Offset offset) const;
-  /// The size of a chunk, the unit of the read cache. A chunk begins at the first entry at or after a multiple of it.
-  std::size_t chunk_bytes() const { return 4 * interval_bytes_; }
-  /// The chunk that contains `offset`. Nothing for the last chunk, which may still grow.
-  std::optional<ChunkRange> chunk_with(Offset offset) const;
   /// Drops the entries from this position on.
   void cut(std::uint64_t position);
 

@@ -7,6 +7,12 @@
 #include "storage/direct_read.h"
 
 namespace walrus::storage {
+namespace {
+
+/// In intervals of the index. A smaller read brings the rest of a piece of the disk's scheduler with it.
+constexpr std::size_t kIntervalsOfALargeRead = 4;
+
+}  // namespace
 
 SegmentRead::SegmentRead(std::shared_ptr<SegmentFile> segment, io::DiskClass disk_class, Offset from, Offset limit,
                          std::size_t max_bytes, BatchesDone done)
@@ -57,6 +63,14 @@ void SegmentRead::read_piece(std::size_t size) {
   WALRUS_ASSERT(location_.position < end_);
   size = std::max(needed_, std::clamp(size, kMin, limits::kSegmentReadBytes));
   size = static_cast<std::size_t>(std::min<std::uint64_t>(size, end_ - location_.position));
+  auto* const waiters = segment_->context_->read_ahead.waiters_for({file_.get(), class_, location_.position, size});
+  if (waiters == nullptr) return reserve_piece(size);
+  waiters->emplace_back([self = shared_from_this(), size] {
+    if (!self->segment_->context_->gone) self->reserve_piece(size);
+  });
+}
+
+void SegmentRead::reserve_piece(std::size_t size) {
   ReadBudget& buffers = segment_->context_->read_buffers;
   if (buffers.try_reserve(class_, size)) return queue_piece(size);
   buffers.wait(size, [self = shared_from_this(), size] { self->queue_piece(size); });
@@ -150,13 +164,19 @@ void SegmentRead::finish(Status status) {
   if (!status && is_fault_of_file(status.error())) segment_->context_->options.on_read_error(segment_->key_);
   if (!status) return done_(fail(status.error()));
   segment_->read_ends_.add(location_);
-  // An embedded store has no read cache to read ahead into, and uses the page cache.
-  const bool has_read_cache = segment_->context_->options.read_cache_bytes > 0;
-  if (sequential_ && !uncached_ && !has_read_cache && location_.position < end_) {
-    file_->will_read(location_.position,
-                     std::min<std::uint64_t>(end_ - location_.position, limits::kSegmentReadAheadBytes));
-  }
+  if (sequential_ && !uncached_ && location_.position < end_) read_ahead();
   done_(std::move(batches_));
+}
+
+/// A node reads as much ahead as the reader takes at a time. So if the page cache is too small for all readers, the
+/// disk reads no more than twice what they get.
+void SegmentRead::read_ahead() {
+  SegmentContext& context = *segment_->context_;
+  const std::uint64_t most = std::min<std::uint64_t>(end_ - location_.position, limits::kSegmentReadAheadBytes);
+  if (context.options.read_ahead_bytes == 0) return file_->will_read(location_.position, most);
+  const bool is_large = max_bytes_ >= kIntervalsOfALargeRead * context.options.index_interval_bytes;
+  if (!is_large || location_.offset >= limit_ || context.files.at_limit()) return;
+  context.read_ahead.start(file_, class_, location_.position, std::min<std::uint64_t>(most, max_bytes_));
 }
 
 }  // namespace walrus::storage

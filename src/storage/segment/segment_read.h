@@ -19,6 +19,7 @@ class SegmentRead : public std::enable_shared_from_this<SegmentRead> {
  private:
   void open_and_read();
   void read_piece(std::size_t size);
+  void reserve_piece(std::size_t size);
   void queue_piece(std::size_t size);
   void on_short_file();
   void on_piece(const Result<SharedBytes>& read, std::size_t wanted);
@@ -26,6 +27,7 @@ class SegmentRead : public std::enable_shared_from_this<SegmentRead> {
   Result<Step> take_batch(const SharedBytes& piece, std::size_t at);
   std::unexpected<Error> damaged(const std::string& what) const;
   void finish(Status status);
+  void read_ahead();
 
   const std::shared_ptr<SegmentFile> segment_;
   const io::DiskClass class_;

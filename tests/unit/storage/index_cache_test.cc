@@ -37,7 +37,7 @@ class IndexMemory : public testing::Test {
 
   test::SimStore store_{1,
                         {.wal_file_bytes = limits::kMiB,
-                         .read_cache_bytes = limits::kMiB,
+                         .read_ahead_bytes = limits::kMiB,
                          .index_interval_bytes = 1024,
                          .max_index_bytes = kLimit}};
 };
