@@ -369,7 +369,7 @@ Handled seek_group(Exchange& exchange) {
     Json row{{"from", from.value()}, {"to", to.value()}};
     const Offset asked = spelled_offset(position, partitions[i]->index).value_or(to);
     if (asked < to) row["asked"] = asked.value();
-    outcomes.add(partitions[i]->index, results[i], std::move(row));
+    outcomes.add(partitions[i]->index, results[i], row);
   }
   if (audit) audit->set_outcome(outcomes.status());
   Json json{{"again", again}, {"skipped", skipped}};
