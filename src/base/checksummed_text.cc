@@ -23,6 +23,14 @@ std::optional<std::string_view> without_checksum(std::string_view file) {
   return text;
 }
 
+std::string with_leading_checksum(std::string_view text) { return fmt::format("{:08x}\n{}", crc32c(text), text); }
+
+std::optional<std::string_view> without_leading_checksum(std::string_view file) {
+  const std::string_view text = file.substr(file.find('\n') + 1);
+  if (with_leading_checksum(text) != file) return std::nullopt;
+  return text;
+}
+
 std::string number_file(std::string_view name, std::uint64_t number) {
   return with_checksum(fmt::format("walrus {} 1\n{}\n", name, number));
 }

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/planted_bug.h"
+#include "base/state_files.h"
 #include "broker/topic_defaults.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/nodes/full_disks.h"
@@ -18,7 +19,6 @@
 #include "node/shard.h"
 #include "peer.pb.h"
 #include "storage/layout.h"
-#include "storage/small_files.h"
 
 namespace walrus::node {
 namespace {
@@ -113,7 +113,7 @@ Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Di
   self->scrub_.emplace(NodeScrub::Parts{loop, disk, self->options_.engine.scheduler, metadata, self->repair_counters_,
                                         self->options_.directory, self->options_.scrub_interval,
                                         [node = self.get()] { return node->on_each_shard(&Shard::scrub); },
-                                        [node = self.get()] { return node->rewrite_small_files(); }});
+                                        [node = self.get()] { return node->rewrite_state_files(); }});
 
   // Parts ask which shard has a name while the later shards are not open yet.
   const std::uint32_t shards = self->options_.shards;
@@ -176,7 +176,7 @@ void Node::start() {
                                                 std::exchange(stored_segments_, {})));
   }
   under_replicated_->start();
-  controller_->keep_time_in(disk_, options_.directory + "/passed_time");
+  controller_->keep_time_in(disk_, state_path(options_.directory, StateFile::kPassedTime));
   controller_->set_retention_times(options_.kafka.retention_times);
   controller_->set_topic_defaults(broker::topic_defaults_of(options_.leader).options());
   reserve_ = metadata_->client().subscribe([this](const auto&, const metadata::ViewPtr& now) { size_reserve(*now); });
@@ -190,12 +190,11 @@ void Node::start() {
   scrub_->start(has_lost || recovery_.has_short_segment || repair_counters_.damage_found > 0);
 }
 
-io::Flow<> Node::rewrite_small_files() {
-  Status written = storage::mend_text_files(disk_, options_.directory);
-  if (written) written = lost_promises_.save(disk_, options_.directory);
+io::Flow<> Node::rewrite_state_files() {
+  const Status written = lost_promises_.save(disk_, options_.directory);
   if (!written) log::warn("scrub: {}", written.error().message());
   co_await on_each_shard([](Shard& shard, io::Task done) {
-    const Status of_shard = shard.store().rewrite_small_files();
+    const Status of_shard = shard.store().rewrite_state_files();
     if (!of_shard) log::warn("scrub: {}", of_shard.error().message());
     done();
   });

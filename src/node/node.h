@@ -107,7 +107,7 @@ class Node {
   Status find_unknown_segments(bool may_join);
   UnderReplicatedCalls::Parts under_replicated_parts();
   void on_message(NodeId from, io::Message message, io::Reply reply);
-  io::Flow<> rewrite_small_files();
+  io::Flow<> rewrite_state_files();
   /// On the loop of the backup.
   io::Flow<> flush_witnesses();
   void size_reserve(const metadata::View& view);

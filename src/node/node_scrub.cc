@@ -27,7 +27,7 @@ constexpr int kRaftPausePolls = 500;
 void NodeScrub::start(bool found_damage) {
   const std::string saved = parts_.disk.read_file(storage::layout::scrub_time(parts_.directory)).value_or("");
   finished_ms_ = static_cast<std::int64_t>(parse_number_file(kScrubTimeName, saved).value_or(0));
-  (void)small_files();
+  state_files_.start();
   follows_damage_ = found_damage;
   if (found_damage) return begin_round();
   if (parts_.interval <= io::Duration(0)) return;
@@ -48,18 +48,6 @@ void NodeScrub::begin_round() {
   next_round_.cancel();
   round_.cancel();
   if (!stopped_) round_.start(run_round());
-}
-
-Result<std::vector<storage::SmallFile>> NodeScrub::small_files() {
-  WALRUS_ASSIGN(auto files, storage::list_small_files(parts_.disk, parts_.directory));
-  for (const storage::SmallFile& file : expected_) {
-    if (std::ranges::count(files, file.path, &storage::SmallFile::path) == 0) files.push_back(file);
-  }
-  expected_ = files;
-  std::erase_if(expected_, [](const storage::SmallFile& file) {
-    return file.kind == storage::SmallFileKind::kText && !file.path.ends_with("/identity");
-  });
-  return files;
 }
 
 io::Flow<> NodeScrub::run_round() {
@@ -85,7 +73,10 @@ io::Flow<> NodeScrub::mend_own_files() {
   co_await check_own_files();
   const std::size_t found = damage_.size();
   if (found == 0) co_return;
-  if (small_file_is_damaged_) co_await parts_.rewrite_small_files();
+  if (state_file_is_damaged_) {
+    if (const Status repaired = state_files_.repair(); !repaired) log::warn("scrub: {}", repaired.error().message());
+    co_await parts_.rewrite_state_files();
+  }
   if (raft_is_damaged_) {
     const Status written = parts_.metadata.rewrite_files();
     if (!written) log::warn("scrub: {}", written.error().message());
@@ -124,16 +115,16 @@ io::Flow<> NodeScrub::recheck_while_damaged() {
 io::Flow<std::vector<Error>> NodeScrub::find_errors() {
   io::Disk& disk = parts_.disk;
   std::vector<Error> errors;
-  const auto files = small_files();
+  const auto files = state_files_.list();
   if (!files) co_return std::vector{files.error()};
   const auto ignore = [](std::string_view) {};
-  for (const storage::SmallFile& file : *files) {
+  for (const storage::StoredStateFile& file : *files) {
     (void)co_await read_from_disk(file.path, ignore);
-    if (const Status checked = storage::check_small_file(disk, file); !checked) errors.push_back(checked.error());
+    if (const Status checked = state_files_.check(file); !checked) errors.push_back(checked.error());
   }
 
-  const std::size_t of_small_files = errors.size();
-  small_file_is_damaged_ = of_small_files > 0;
+  const std::size_t of_state_files = errors.size();
+  state_file_is_damaged_ = of_state_files > 0;
   if (parts_.metadata.status().damaged) co_return errors;  // the start has already found Raft's files damaged
 
   const std::string raft = parts_.directory + "/raft";
@@ -157,7 +148,7 @@ io::Flow<std::vector<Error>> NodeScrub::find_errors() {
   const std::string witness = storage::layout::raft_witness(parts_.directory);
   const std::uint64_t last_index = member.suspended.empty() ? member.last_log_index : 0;
   for (Error& error : raft::check_vote_and_log(disk, raft, witness, last_index)) errors.push_back(std::move(error));
-  raft_is_damaged_ = errors.size() > of_small_files;
+  raft_is_damaged_ = errors.size() > of_state_files;
   co_return errors;
 }
 

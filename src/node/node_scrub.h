@@ -1,5 +1,5 @@
 // The scrub of a whole node: when its rounds begin, and the check of the files that belong to no shard. Those are
-// Raft's files and the small ones, which otherwise only the next start would read. controller/repair/scrubber.h does
+// Raft's files and the state files, which otherwise only the next start would read. controller/repair/scrubber.h does
 // the rest.
 //
 // Failure: a damaged file of this kind is logged, and written anew from memory. If that does not help it is reported,
@@ -21,7 +21,7 @@
 #include "io/flow.h"
 #include "io/write_queue.h"
 #include "metadata/service/metadata_service.h"
-#include "storage/small_files.h"
+#include "storage/state_file_checks.h"
 
 namespace walrus::node {
 
@@ -35,9 +35,9 @@ class NodeScrub {
     metadata::MetadataService& metadata;
     controller::RepairCounters& counters;
     std::string directory;
-    io::Duration interval;                     ///< 0: rounds begin only by hand
-    std::function<io::Flow<>()> scrub_shards;  ///< a round of each shard's scrubber
-    std::function<io::Flow<>()> rewrite_small_files;
+    io::Duration interval;                            ///< 0: rounds begin only by hand
+    std::function<io::Flow<>()> scrub_shards;         ///< a round of each shard's scrubber
+    std::function<io::Flow<>()> rewrite_state_files;  ///< those whose writers have them in memory
   };
   explicit NodeScrub(Parts parts) : parts_(std::move(parts)) {}
 
@@ -57,8 +57,6 @@ class NodeScrub {
   void report(Problems& problems) const;
 
  private:
-  /// The small files that exist, and the ones that should exist.
-  Result<std::vector<storage::SmallFile>> small_files();
   io::Flow<> run_round();
   io::Flow<> mend_own_files();
   io::Flow<> check_own_files();
@@ -69,9 +67,9 @@ class NodeScrub {
 
   const Parts parts_;
   io::DiskQueue queue_{parts_.loop, parts_.scheduler};
-  std::vector<storage::SmallFile> expected_;  // files that were seen earlier, and that a start needs
+  storage::StateFileScrub state_files_{parts_.disk, parts_.directory};
   std::set<std::string> damage_;
-  bool small_file_is_damaged_ = false;
+  bool state_file_is_damaged_ = false;
   bool raft_is_damaged_ = false;
   std::int64_t finished_ms_ = 0;
   bool follows_damage_ = false;

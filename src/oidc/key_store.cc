@@ -1,12 +1,11 @@
 #include "oidc/key_store.h"
 
-#include <fmt/core.h>
-
 #include <utility>
 
-#include "base/crc32c.h"
+#include "base/checksummed_text.h"
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/state_files.h"
 #include "oidc/json.h"
 
 namespace walrus::oidc {
@@ -15,21 +14,18 @@ namespace {
 /// Any client can cause a read of the keys. Unchanged keys are written no more often than this.
 constexpr std::chrono::minutes kRewritePause{10};
 
-std::string with_checksum(std::string_view json) { return fmt::format("{:08x}\n{}", crc32c(json), json); }
-
 }  // namespace
 
 std::string encode_stored_keys(const Settings& settings, const std::string& key_set, std::int64_t now_ms) {
   const Json json = {
       {"issuer", settings.issuer}, {"keys_url", settings.keys_url}, {"read_ms", now_ms}, {"key_set", key_set}};
-  return with_checksum(json.dump(-1, ' ', false, Json::error_handler_t::replace));
+  return with_leading_checksum(json.dump(-1, ' ', false, Json::error_handler_t::replace));
 }
 
 Result<StoredKeys> decode_stored_keys(const Settings& settings, std::string_view file, std::int64_t now_ms) {
-  const std::string_view text = file.substr(file.find('\n') + 1);
-  const Json json = parse_json(text);
+  const Json json = parse_json(without_leading_checksum(file).value_or(""));
   const Json& read_ms = member(json, "read_ms");
-  if (file != with_checksum(text) || !read_ms.is_number_unsigned()) return fail(ErrorCode::kCorrupt, "it is damaged");
+  if (!read_ms.is_number_unsigned()) return fail(ErrorCode::kCorrupt, "it is damaged");
   if (string_member(json, "issuer") != settings.issuer || string_member(json, "keys_url") != settings.keys_url) {
     return fail(ErrorCode::kRefused, "its keys are of another issuer or URL");
   }
@@ -45,7 +41,8 @@ Result<StoredKeys> decode_stored_keys(const Settings& settings, std::string_view
 KeyStore::KeyStore(const Settings& settings, io::Disk& disk, const std::string& directory)
     : settings_(settings),
       disk_(disk),
-      path_(directory + "/oidc_keys" + (settings.name.empty() ? "" : '_' + settings.name)) {}
+      path_(state_path(directory, settings.name.empty() ? StateFile::kOidcKeys : StateFile::kNamedOidcKeys,
+                       settings.name)) {}
 
 std::optional<StoredKeys> KeyStore::load(std::int64_t now_ms) const {
   if (!settings_.keys_file.empty()) return std::nullopt;

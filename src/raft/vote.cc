@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
+#include "base/state_files.h"
 #include "io/stored_file.h"
 
 namespace walrus::raft {
@@ -10,7 +11,7 @@ namespace {
 constexpr std::string_view kVoteMagic = "WALVOTE1";
 constexpr std::size_t kBytes = 8 + 8 + 8 + 4;
 
-std::string path_in(const std::string& directory) { return directory + "/vote"; }
+std::string path_in(const std::string& directory) { return state_path_in(directory, StateFile::kRaftVote); }
 
 }  // namespace
 

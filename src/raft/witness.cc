@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/checksummed_text.h"
+#include "base/state_files.h"
 #include "io/stored_file.h"
 
 namespace walrus::raft {
@@ -40,7 +41,7 @@ Result<std::optional<Witness>> read_witness(const io::WitnessFile& file) {
   return *witness;
 }
 
-std::string member_id_path(const std::string& directory) { return directory + "/member"; }
+std::string member_id_path(const std::string& directory) { return state_path_in(directory, StateFile::kRaftMember); }
 
 Result<std::optional<RaftId>> load_member_id(io::Disk& disk, const std::string& directory) {
   const auto text = io::read_stored_file(disk, member_id_path(directory));

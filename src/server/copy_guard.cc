@@ -16,6 +16,7 @@
 #include "base/crc32c.h"
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/state_files.h"
 #include "metadata.pb.h"
 #include "metadata/state/uuid_bytes.h"
 #include "node/node_table.h"
@@ -41,7 +42,7 @@ Result<Addresses> read_former_addresses(io::Disk& disk, const std::string& path)
   return net::parse_addresses(*text);
 }
 
-std::string test_copy_path(const Config& config) { return config.node_directory() + "/test_copy"; }
+std::string test_copy_path(const Config& config) { return state_path(config.node_directory(), StateFile::kTestCopy); }
 
 /// A damaged file counts as missing if --test-copy is given.
 Result<std::string> read_test_copy(io::Disk& disk, const Config& config) {
@@ -77,10 +78,12 @@ std::uint64_t location_of(io::Disk& disk, const std::string& directory) {
                             fs::canonical(directory, ignored).string(), status.st_ino));
 }
 
+std::string location_name() { return std::string(row_of(StateFile::kLocation).name); }
+
 /// The directories whose location is noted, by the name of the file that has it.
 std::map<std::string, std::string> located_directories(const Config& config) {
-  std::map<std::string, std::string> directories{{"location", config.node_directory()}};
-  if (!config.wal_dir.empty()) directories["wal_location"] = wal_root(config);
+  std::map<std::string, std::string> directories{{location_name(), config.node_directory()}};
+  if (!config.wal_dir.empty()) directories[std::string(row_of(StateFile::kWalLocation).name)] = wal_root(config);
   return directories;
 }
 
@@ -96,7 +99,7 @@ bool was_last_started_with(io::Disk& disk, const Config& config, const std::stri
 /// Whether this is the first start of a test copy, which may be the copy of another. `saved`: the directory's mark.
 bool is_new_test_copy(io::Disk& disk, const Config& config, const std::string& saved) {
   if (!config.test_copy.empty() && config.test_copy != saved) return true;
-  return !saved.empty() && !was_last_started_with(disk, config, "location", config.node_directory());
+  return !saved.empty() && !was_last_started_with(disk, config, location_name(), config.node_directory());
 }
 
 bool is_link_to_wal_dir(io::Disk& disk, const fs::path& link, const Config& config) {
@@ -158,7 +161,7 @@ bool is_left_out(const metadata::NodeInfo& member, const net::FormerAddresses& f
 /// `left` are the addresses to ban besides the saved ones.
 Status ban_addresses(io::Disk& disk, const Config& config, const net::PeerIdentity& self, Addresses left,
                      net::FormerAddresses& former) {
-  const std::string path = config.node_directory() + "/former_addresses";
+  const std::string path = state_path(config.node_directory(), StateFile::kFormerAddresses);
   WALRUS_ASSIGN(const Addresses saved, read_former_addresses(disk, path));
   const auto joins_any = [&](const Addresses& addresses) {
     return std::ranges::any_of(config.join, [&](const std::string& address) { return addresses.contains(address); });
@@ -211,7 +214,7 @@ Result<std::string> claim_test_copy(io::Disk& disk, const Config& config) {
 Status guard_original(io::Disk& disk, const Config& config, const net::PeerIdentity& self, const metadata::View* stored,
                       net::FormerAddresses& former) {
   const std::uint64_t here = location_of(disk, config.node_directory());
-  const std::optional<std::uint64_t> before = last_location(disk, config, "location");
+  const std::optional<std::uint64_t> before = last_location(disk, config, location_name());
   const metadata::NodeInfo* const own = stored != nullptr ? stored->find_node(self.node_id) : nullptr;
   const bool has_new_address = own != nullptr && own->peer_address != self.peer_address;
   const bool may_be_copy = self.test_copy.empty()

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/state_files.h"
 #include "io/posix_disk.h"
 #include "metadata/service/new_cluster.h"
 #include "metadata/state/partitions/cleaning.h"
@@ -137,10 +138,10 @@ Result<std::string> set_aside(io::Disk& disk, const std::string& directory, cons
 Result<std::string> force_new_cluster(const Config& config) {
   io::PosixDisk disk({.use_io_uring = false});
   const std::string directory = config.node_directory();
-  WALRUS_ASSIGN(const bool there, disk.exists(directory + "/identity"));
+  WALRUS_ASSIGN(const bool there, disk.exists(state_path(directory, StateFile::kIdentity)));
   if (!there) return fail(ErrorCode::kNotFound, directory + " holds no node: give its --data-dir and --node-id");
   WALRUS_TRY(check_test_copy_links(disk, config));
-  WALRUS_ASSIGN(const auto lock, disk.lock(directory + "/lock"));
+  WALRUS_ASSIGN(const auto lock, disk.lock(state_path(directory, StateFile::kLock)));
   WALRUS_TRY(claim_test_copy(disk, config));
   WALRUS_TRY(check_wal_links(disk, config));
   WALRUS_TRY(storage::inspect(disk, directory, {}));  // nothing is changed in a directory that cannot be read

@@ -9,8 +9,9 @@
 
 #include "base/checksummed_text.h"
 #include "base/log.h"
+#include "base/state_files.h"
 #include "storage/layout.h"
-#include "storage/small_files.h"
+#include "storage/state_file_checks.h"
 
 namespace walrus::server {
 namespace {
@@ -89,7 +90,7 @@ Result<Identity> parse_identity(const std::string& text) {
 }
 
 Result<std::unique_ptr<io::DirectoryLock>> take_lock(io::Disk& disk, const std::string& directory) {
-  auto lock = disk.lock(directory + "/lock");
+  auto lock = disk.lock(state_path(directory, StateFile::kLock));
   if (lock || lock.error().code != ErrorCode::kLocked) return lock;
   return fail(ErrorCode::kLocked, directory + " is in use: it holds the lock of another walrusd");
 }
@@ -104,8 +105,8 @@ Status store_identity(io::Disk& disk, const std::string& directory, const Identi
 Result<Identity> open_identity(io::Disk& disk, const std::string& directory, NodeId node_id,
                                const Uuid& fresh_disk_id) {
   WALRUS_ASSIGN(const bool is_used, has_data(disk, directory));
-  if (is_used && !storage::check_small_file(disk, {storage::layout::identity(directory)})) {
-    WALRUS_ASSIGN(const std::string damage, storage::mend_identity(disk, directory));
+  if (is_used) {
+    WALRUS_ASSIGN(const std::string damage, storage::repair_from_copy(disk, directory, StateFile::kIdentity));
     if (!damage.empty()) log::error("{}; it is written anew from its second copy", damage);
   }
   const auto text = disk.read_file(storage::layout::identity(directory));

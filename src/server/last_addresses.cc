@@ -7,6 +7,7 @@
 #include "base/checksummed_text.h"
 #include "base/ip_address.h"
 #include "base/log.h"
+#include "base/state_files.h"
 #include "io/stored_file.h"
 
 namespace walrus::server {
@@ -17,7 +18,7 @@ constexpr std::size_t kMaxNames = 1'024;
 }  // namespace
 
 LastAddresses::LastAddresses(io::Disk& disk, const std::string& directory, NameLookup names)
-    : disk_(disk), path_(directory + "/last_addresses"), names_(std::move(names)) {
+    : disk_(disk), path_(state_path(directory, StateFile::kLastAddresses)), names_(std::move(names)) {
   const std::string file = io::read_stored_file(disk_, path_).value_or("");
   std::istringstream lines{std::string(without_checksum(file).value_or(""))};
   for (std::string name, address; lines >> name >> address;) addresses_[name] = address;

@@ -10,6 +10,7 @@
 
 #include "backup/format/restore.h"
 #include "base/log.h"
+#include "base/state_files.h"
 #include "io/asio_loop.h"
 #include "io/posix_disk.h"
 #include "metadata/service/new_cluster.h"
@@ -40,7 +41,8 @@ std::optional<std::string> find_unfinished_restore(io::Disk& disk, const Config&
 
 /// Whether the node has ever created or joined a cluster. A damaged identity is left to the start, which repairs it.
 bool was_in_a_cluster(io::Disk& disk, const Config& config) {
-  const Result<Identity> identity = parse_identity(disk.read_file(config.node_directory() + "/identity").value_or(""));
+  const Result<Identity> identity =
+      parse_identity(disk.read_file(state_path(config.node_directory(), StateFile::kIdentity)).value_or(""));
   return identity ? !identity->cluster_id.is_nil() : disk.list(config.node_directory() + "/raft").has_value();
 }
 
@@ -83,7 +85,7 @@ Status restore_node(const Config& config) {
   const std::string directory = config.node_directory();
   const std::string flags = fmt::format("from {} at {} timeline {:x} drill {}\n", config.bucket.location,
                                         config.restore->at_ms, config.restore->timeline, config.restore->drill);
-  if (disk.read_file(directory + "/restored") == flags) {
+  if (disk.read_file(state_path(directory, StateFile::kRestored)) == flags) {
     log::info("{} was restored before: the node continues with it", directory);
     return {};
   }
@@ -105,12 +107,12 @@ Status restore_node(const Config& config) {
     log::warn("--restore-from begins a new cluster, and does not join {}: start all other nodes without --restore-from",
               fmt::join(config.join, ", "));
   }
-  WALRUS_ASSIGN(const auto lock, disk.lock(unfinished + "/lock"));
+  WALRUS_ASSIGN(const auto lock, disk.lock(state_path(unfinished, StateFile::kLock)));
   std::error_code error;
   std::filesystem::remove_all(unfinished + "/raft", error);
   if (error) return fail(ErrorCode::kIo, unfinished + ": " + error.message());
   WALRUS_TRY(fill_directory(disk, unfinished, config));
-  WALRUS_TRY(disk.replace_file(unfinished + "/restored", flags));
+  WALRUS_TRY(disk.replace_file(state_path(unfinished, StateFile::kRestored), flags));
   WALRUS_TRY(disk.rename(unfinished, directory));
   return disk.sync_directory(config.data_dir);
 }

@@ -1,10 +1,12 @@
 #include "server/status_only.h"
 
+#include "base/state_files.h"
+
 namespace walrus::server {
 
 Result<bool> mark_status_only(io::Disk& disk, const std::string& directory, const Identity& identity,
                               const metadata::View* stored) {
-  const std::string path = directory + "/http_status_only";
+  const std::string path = state_path(directory, StateFile::kHttpStatusOnly);
   const auto text = disk.read_file(path);
   if (text) return true;
   if (text.error().code != ErrorCode::kNotFound) return fail(text.error());

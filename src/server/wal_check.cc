@@ -7,6 +7,7 @@
 
 #include "base/checksummed_text.h"
 #include "base/log.h"
+#include "base/state_files.h"
 #include "storage/layout.h"
 #include "storage/wal/wal_reader.h"
 
@@ -15,7 +16,7 @@ namespace {
 
 constexpr std::string_view kWalOwnerName = "wal_owner";
 
-std::string wal_owner_file(const std::string& log) { return fmt::format("{}/{}", log, kWalOwnerName); }
+std::string wal_owner_file(const std::string& log) { return state_path_in(log, StateFile::kWalOwner); }
 
 std::optional<std::uint64_t> read_wal_owner(io::Disk& disk, const std::string& log) {
   return parse_number_file(kWalOwnerName, disk.read_file(wal_owner_file(log)).value_or(""));

@@ -11,6 +11,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "base/state_files.h"
 #include "io/file.h"
 #include "storage/wal/witness.h"
 
@@ -40,7 +41,7 @@ class WalCheck {
   /// Nothing if the shard has no readable witness, or the operator has accepted a loss.
   Result<std::optional<storage::wal::Witness>> witness_to_check(std::uint64_t shard) const;
   std::uint64_t mark_of(std::uint64_t shard) const { return (disk_id_.high() ^ disk_id_.low()) + shard; }
-  std::string acceptance_file() const { return node_ + "/accept_wal_loss"; }
+  std::string acceptance_file() const { return state_path(node_, StateFile::kAcceptWalLoss); }
 
   io::Disk& disk_;
   const std::string node_;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <random>
 
+#include "base/state_files.h"
 #include "storage/layout.h"
 
 namespace walrus::server {
@@ -16,7 +17,7 @@ using storage::start_id_file;
 using storage::write_start_id;
 
 /// Has the format of a node's identity, but another name: neither directory must pass for the other.
-std::string owner_file(const std::string& root) { return root + "/owner"; }
+std::string owner_file(const std::string& root) { return state_path_in(root, StateFile::kWalRootOwner); }
 
 std::uint64_t new_start_id() {
   std::random_device random;

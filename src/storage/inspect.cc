@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/limits.h"
+#include "base/state_files.h"
 #include "storage/layout.h"
 #include "storage/lengths/node_lengths.h"
 #include "storage/promises/promise_table.h"
@@ -14,7 +15,7 @@
 #include "storage/segment/segment_index.h"
 #include "storage/segment/segment_scan.h"
 #include "storage/shard_store.h"
-#include "storage/small_files.h"
+#include "storage/state_file_checks.h"
 #include "storage/wal/wal_reader.h"
 #include "storage/wal_start.h"
 
@@ -68,12 +69,14 @@ class Inspector {
     return {};
   }
 
-  /// The other small files are reported with the promises and the WALs.
+  /// Damage of the other state files is reported with the promises, the lengths and the WALs.
   Status check_text_files() {
-    WALRUS_ASSIGN(const auto files, list_small_files(disk_, directory_));
-    for (const SmallFile& file : files) {
-      const Status checked = file.kind == SmallFileKind::kText ? check_small_file(disk_, file) : Status();
-      if (!checked && !is_fault_of_file(checked.error())) return checked;
+    WALRUS_ASSIGN(const auto files, list_state_files(disk_, directory_));
+    for (const StoredStateFile& stored : files) {
+      const StateFileRow::Codec codec = row_of(stored.file).codec;
+      if (codec != StateFileRow::Codec::kText && codec != StateFileRow::Codec::kJson) continue;
+      const auto checked = read_state_file(disk_, stored);
+      if (!checked && !is_fault_of_file(checked.error())) return fail(checked.error());
       if (!checked) result_.damage.push_back(checked.error().detail);
     }
     return {};

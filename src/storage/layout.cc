@@ -4,6 +4,8 @@
 
 #include <charconv>
 
+#include "base/state_files.h"
+
 namespace walrus::storage::layout {
 namespace {
 
@@ -33,29 +35,31 @@ std::string wal_directory(const std::string& node, std::uint64_t shard) {
 std::string wal_slot(const std::string& wal_directory, std::uint64_t slot) {
   return fmt::format("{}/{:06}.wal", wal_directory, slot);
 }
-std::string wal_checkpoint(const std::string& wal_directory) { return wal_directory + "/checkpoint"; }
-
-std::string node_promises(const std::string& node) { return node + "/promises"; }
-std::string promises_lost_at(const std::string& node) { return node + "/promises_lost_at"; }
-std::string shard_promises(const std::string& node, std::uint64_t shard) {
-  return shard_directory(node, shard) + "/promises";
+std::string wal_checkpoint(const std::string& wal_directory) {
+  return state_path_in(wal_directory, StateFile::kWalCheckpoint);
 }
 
-std::string node_lengths(const std::string& node) { return node + "/lengths"; }
+std::string node_promises(const std::string& node) { return state_path(node, StateFile::kNodePromises); }
+std::string promises_lost_at(const std::string& node) { return state_path(node, StateFile::kPromisesLostAt); }
+std::string shard_promises(const std::string& node, std::uint64_t shard) {
+  return state_path(node, StateFile::kShardPromises, std::to_string(shard));
+}
+
+std::string node_lengths(const std::string& node) { return state_path(node, StateFile::kNodeLengths); }
 std::string shard_lengths(const std::string& node, std::uint64_t shard) {
-  return shard_directory(node, shard) + "/lengths";
+  return state_path(node, StateFile::kShardLengths, std::to_string(shard));
 }
 
 std::string witness_directory(const std::string& node) { return node + "/witness"; }
 std::string shard_witness(const std::string& node, std::uint64_t shard) {
-  return shard_directory(witness_directory(node), shard);
+  return state_path(node, StateFile::kShardWitness, std::to_string(shard));
 }
-std::string raft_witness(const std::string& node) { return witness_directory(node) + "/raft"; }
+std::string raft_witness(const std::string& node) { return state_path(node, StateFile::kRaftWitness); }
 
-std::string identity(const std::string& node) { return node + "/identity"; }
-std::string identity_copy(const std::string& node) { return witness_directory(node) + "/identity"; }
+std::string identity(const std::string& node) { return state_path(node, StateFile::kIdentity); }
+std::string identity_copy(const std::string& node) { return state_path(node, StateFile::kIdentityCopy); }
 
-std::string scrub_time(const std::string& node) { return node + "/scrubbed"; }
+std::string scrub_time(const std::string& node) { return state_path(node, StateFile::kScrubTime); }
 
 std::string topics_directory(const std::string& node) { return node + "/topics"; }
 std::string topic_directory(const std::string& node, PartitionId partition) {

@@ -1,18 +1,10 @@
-// The names of all files in a node's directory. Pure; any thread.
+// The paths of the files in a node's directory. base/state_files.h has the table of all but these. Pure; any thread.
 //
-//   promises, shard_<k>/promises             the promises of its replicas (docs/internals/format/promises.md)
-//   promises_lost_at                         which segments may have lost a promise (node/lost_promises.h)
-//   lengths, shard_<k>/lengths               synced bytes of unsealed segments (docs/internals/format/lengths.md)
-//   witness/shard_<k>, witness/raft          how far the logs must reach (docs/internals/format/witness.md)
-//   identity, witness/identity               the node's identity, in two copies (docs/internals/format/identity.md)
-//   scrubbed                                 when the last scrub was finished (node/node_scrub.h)
-//   shard_<k>/wal/<slot>.wal, checkpoint     write-ahead log of one shard (docs/internals/format/wal.md)
+//   shard_<k>/wal/<slot>.wal                 write-ahead log of one shard (docs/internals/format/wal.md)
 //   topics/<partition>/<segment>.log         the batches of a segment (docs/internals/format/segment.md)
 //   topics/<partition>/<segment>.idx         its sparse index (docs/internals/format/index.md)
 //   topics/<partition>/<segment>.suspect     what is damaged in the segment, if anything is
-//   topics/<partition>/producers.<slot>      two producer snapshots (docs/internals/format/producers.md)
 //   shard_<k>/wal/probe, topics/probe_<k>    temporary files that test a disk after it has failed
-//   damaged/<partition>-<segment>.log        empty; the scrub has found that replica damaged (damage_marks.h)
 //   quarantine/                              damaged data that recovery has taken out of use
 #pragma once
 

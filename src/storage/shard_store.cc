@@ -191,9 +191,9 @@ class LocalShardStore final : public ShardStore, private WalListener {
 
   io::Flow<Status> check_wal() override { return check_live_wal(context_->loop, context_->disk, wal_, wal_queue_); }
 
-  Status rewrite_small_files() override {
+  Status rewrite_state_files() override {
     if (closing_) return {};
-    WALRUS_TRY(wal_.rewrite_small_files());
+    WALRUS_TRY(wal_.rewrite_state_files());
     WALRUS_TRY(context_->files.sync_directories());
     context_->lengths.rewrite();
     return context_->promises.rewrite();

@@ -111,8 +111,8 @@ class ShardStore {
   /// Reads and checks the part of the WAL that a recovery would need. After damage (is_fault_of_file()) the WAL's files
   /// are replaced, and nothing is lost. The flow must end before close().
   virtual io::Flow<Status> check_wal();
-  /// Blocking. Writes anew, from memory, the shard's files that only a start reads (small_files.h).
-  virtual Status rewrite_small_files() { return {}; }
+  /// Blocking. Writes anew, from memory, the shard's files that only a start reads (base/state_files.h).
+  virtual Status rewrite_state_files() { return {}; }
   /// Updates the witness (wal/witness.h) without its usual delay of a second. When `done` runs, the witness covers all
   /// that is durable now.
   virtual void flush_witness(io::Task done) { done(); }

@@ -1,11 +1,12 @@
 #include "storage/wal_start.h"
 
 #include "base/checksummed_text.h"
+#include "base/state_files.h"
 
 namespace walrus::storage {
 
-std::string start_id_file(const std::string& directory) { return directory + "/wal_start"; }
-std::string next_start_id_file(const std::string& node) { return node + "/wal_start_next"; }
+std::string start_id_file(const std::string& directory) { return state_path_in(directory, StateFile::kWalStart); }
+std::string next_start_id_file(const std::string& node) { return state_path(node, StateFile::kNextWalStart); }
 
 std::optional<std::uint64_t> read_start_id(io::Disk& disk, const std::string& path) {
   return parse_number_file(kStartIdName, disk.read_file(path).value_or(""));

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <vector>
 
+#include "base/state_files.h"
 #include "storage/layout.h"
 #include "storage/recovery/recovery.h"
 #include "storage/wal/wal_reader.h"
@@ -55,25 +56,22 @@ std::vector<std::string> raft_files(io::SimDisk& disk, bool also_raft_log) {
   return paths;
 }
 
-/// All files but the logs and the segments. They are found by listing the disk, so that new kinds are included.
-std::vector<std::string> small_files(io::SimDisk& disk, const std::string& directory = kDamagedNode) {
+/// The state files that are witnesses, or the others. Raft's have faults of their own.
+std::vector<std::string> state_file_paths(io::SimDisk& disk, bool witnesses, const std::string& below = "") {
   std::vector<std::string> paths;
+  const std::string directory = std::string(kDamagedNode) + below;
   for (const std::string& name : disk.list(directory).value_or(std::vector<std::string>())) {
     const std::string path = directory + "/" + name;
-    const bool is_of_segment = directory.contains("/topics") && !name.starts_with("producers") && !disk.list(path);
-    const bool has_own_faults = is_of_segment || name == "raft" || name.ends_with(".wal");
-    const bool is_unused = name == "quarantine" || name.ends_with(".new");
-    if (has_own_faults || is_unused || name == "cluster") continue;  // "cluster" is the simulator's `identity`
+    if (name == "raft" && below.empty()) continue;
     if (disk.list(path)) {
-      std::ranges::move(small_files(disk, path), std::back_inserter(paths));
-    } else {
-      paths.push_back(path);
+      std::ranges::move(state_file_paths(disk, witnesses, below + "/" + name), std::back_inserter(paths));
+      continue;
     }
+    const StateFileRow* const row = find_state_file((below + "/" + name).substr(1));
+    if (row != nullptr && row->is_witness == witnesses) paths.push_back(path);
   }
   return paths;
 }
-
-bool is_witness(const std::string& path) { return path.contains("/witness/") || path.ends_with("/lengths"); }
 
 std::string damage_one_of(io::SimDisk& disk, const std::vector<std::string>& paths, io::Random& random) {
   if (paths.empty()) return {};
@@ -103,17 +101,14 @@ std::string damage_some_file(io::SimDisk& disk, std::uint64_t choice, bool also_
       paths = raft_files(disk, also_raft_log);
       break;
     default:
-      paths = small_files(disk);
-      std::erase_if(paths, is_witness);
+      paths = state_file_paths(disk, /*witnesses=*/false);
   }
   return damage_one_of(disk, paths, random);
 }
 
 std::string damage_some_witness(io::SimDisk& disk, std::uint64_t choice) {
   io::Random random(choice);
-  std::vector<std::string> paths = small_files(disk);
-  std::erase_if(paths, [](const std::string& path) { return !is_witness(path); });
-  return damage_one_of(disk, paths, random);
+  return damage_one_of(disk, state_file_paths(disk, /*witnesses=*/true), random);
 }
 
 }  // namespace walrus::sim

@@ -78,7 +78,7 @@ Status WalWriter::write_checkpoint(WalFiles::FirstLive first_live, bool unsynced
   return {};
 }
 
-Status WalWriter::rewrite_small_files() {
+Status WalWriter::rewrite_state_files() {
   witness_.write_anew();
   WALRUS_TRY(disk_.make_durable_directories(directory_));
   return disk_.replace_file(layout::wal_checkpoint(directory_), wal::encode_checkpoint(witness_.checkpoint()));

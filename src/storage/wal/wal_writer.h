@@ -128,7 +128,7 @@ class WalWriter {
   /// Continues in new files. The old ones are deleted once their segments are synced, which is done soon.
   void replace_files();
   /// Blocking. Writes the checkpoint and the witness anew.
-  Status rewrite_small_files();
+  Status rewrite_state_files();
   WitnessWriter& witness() { return witness_; }
 
  private:
