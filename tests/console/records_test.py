@@ -3,6 +3,7 @@
 import concurrent.futures
 import datetime
 import json
+import urllib.parse
 
 from console_case import ConsoleCase, call, register_all, write
 
@@ -123,6 +124,11 @@ class Records(ConsoleCase):
         page.see_column("Records", "Value", ["second", "first"])
         page.driver.get(f"{origin}/walrus/#/topics/logs?follow=true")
         page.see_column("Records", "Value", ["second", "first"])
+        for name in "shop/billing", "a//b", "100%", "what?", "Müller #1":
+            path = "topics/logs/groups/" + urllib.parse.quote(name, safe="")
+            call(node, "POST", path + "/seek?to=earliest")
+            answer = page.driver.execute_async_script("fetch(arguments[0]).then(r => r.text()).then(arguments[1])", f"/walrus/v1/{path}")
+            self.assertEqual(json.loads(answer).get("name"), name, answer)
         write(node, "logs", [b"live"])
         page.see_column("Records", "Value", ["live", "second", "first"])
 
