@@ -67,6 +67,8 @@ class Node {
   void start();
   /// Hands over what it leads, completes the requests in flight, commits the cursors, closes the stores, leaves Raft.
   io::Flow<> stop(StopSteps steps);
+  /// After stop(). If not, the next start needs the write-ahead logs.
+  bool has_closed_stores() const { return has_closed_stores_; }
   /// The time after which a clean stop may be cut short. Acknowledged records are on disk in any case.
   io::Duration stop_timeout() const;
   /// Runs `step` on the loop of each shard, concurrently, until each has called its `done`.
@@ -147,6 +149,7 @@ class Node {
   cleaner::SharedState cleaners_;
   std::atomic<bool> replica_behind_ = false;
   std::atomic<bool> disk_fails_ = false;
+  std::atomic<bool> has_closed_stores_ = true;
   LostPromises lost_promises_;
   io::ShardDirectory<Shard> shards_;
   broker::ShardDirectory brokers_;

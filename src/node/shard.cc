@@ -343,7 +343,10 @@ void Shard::stop_background_work(io::Task done) {
 void Shard::close_store(io::Task done) {
   broker_->producers().stop([this, done = std::move(done)]() mutable {
     store_->close([this, done = std::move(done)](const Status& closed) mutable {
-      if (!closed) log::warn("shard {}: closing the store: {}", number_, closed.error().message());
+      if (!closed) {
+        log::error("shard {}: closing the store: {}", number_, closed.error().message());
+        node_.has_closed_stores_ = false;
+      }
       done();
     });
   });

@@ -174,9 +174,8 @@ int main(int argc, char** argv) {
   }
   auto node = server::Server::open(config);
   if (!node) return refuse_start(config, node.error().code, node.error().reason);
-  (*node)->run([&arguments]() -> Result<server::Config> {
+  return (*node)->run([&arguments]() -> Result<server::Config> {
     WALRUS_ASSIGN(auto again, server::read_config(arguments, server::process_environment()));
     return std::get<server::Config>(std::move(again));
   });
-  return 0;
 }

@@ -17,6 +17,7 @@
 #include "server/restore_node.h"
 #include "server/setting.h"
 #include "server/systemd.h"
+#include "server/unclean_stop.h"
 
 namespace walrus::server {
 namespace {
@@ -35,7 +36,7 @@ Server::~Server() {
   for (const auto& shard : shards_) shard->join();
 }
 
-void Server::run(std::function<Result<Config>()> read_again) {
+int Server::run(std::function<Result<Config>()> read_again) {
   read_again_ = std::move(read_again);
   catch_signals();
   for (const auto& shard : shards_) shard->start();
@@ -58,6 +59,7 @@ void Server::run(std::function<Result<Config>()> read_again) {
       });
   remind_until_ready();
   loop_.run();
+  return node_->has_closed_stores() ? 0 : kExitAfterUncleanStop;
 }
 
 // While the node runs.
@@ -256,11 +258,7 @@ void Server::reload_settings() {
 
 io::Flow<> Server::stop() {
   notify_systemd("STOPPING=1");
-  const io::Timer watchdog = loop_.after(node_->stop_timeout(), [] {
-    log::warn("the clean stop timed out; exiting, the next start replays the WAL");
-    log::flush();
-    std::_Exit(0);
-  });
+  const io::Timer watchdog = loop_.after(node_->stop_timeout(), exit_after_stop_timeout);
   const auto refuse_connections = [this] {
     listener_->stop();
     for (const auto& port : kafka_ports_) port->stop();

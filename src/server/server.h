@@ -54,8 +54,8 @@ class Server {
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  /// `read_again` rereads the settings at a SIGHUP.
-  void run(std::function<Result<Config>()> read_again);
+  /// `read_again` rereads the settings at a SIGHUP. Returns the exit code.
+  int run(std::function<Result<Config>()> read_again);
 
  private:
   explicit Server(const Config& config);

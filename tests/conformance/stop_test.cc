@@ -140,6 +140,21 @@ TEST_F(CleanStop, RefusesRequestsForAsLongAsAnEarlierOneWaitsForTheDisk) {
   EXPECT_EQ(writer.receive_unless_closed(), kShuttingDown);
   node_.wait_until_stopped();
 }
+
+TEST_F(CleanStop, FailsIfTheDiskDoesNotAnswerInTime) {
+  const auto stalled = folder_ / "stalled";
+  node_.stop();
+  node_.options().environment = switched_disk({.stalled = stalled, .part_of_path = "/topics/"});
+  node_.start_and_wait();
+  std::ofstream(stalled).close();
+  ASSERT_EQ(node_.request("PUT logs kept"), "OK");
+  node_.ask_to_stop();
+  EXPECT_EQ(node_.wait_until_ended(), (Ended{.code = 1, .signal = 0}));
+  std::filesystem::remove(stalled);
+  node_.start_and_wait();
+  EXPECT_EQ(node_.request("GET logs"), "OK kept");
+  node_.stop();
+}
 #endif
 
 }  // namespace
