@@ -89,13 +89,20 @@ ExitStatus print_mirrors(client::Connection& connection, const MirrorOptions& op
   const auto reply = ask(connection, "MIRRORS" + topic_option(options));
   if (!reply) return report(reply.error(), RequestKind::kOther, {});
   const Json all = Json::parse(*reply, nullptr, false);
-  if (options.json || !all.contains("mirrors")) return print_reply(*reply);
+  if (!all.contains("mirrors")) return print_reply(*reply);
+  const bool fails = std::ranges::any_of(all["mirrors"], [](const Json& mirror) {
+    return mirror.value("state", "") == "failing" || mirror.value("partitions_stopped", 0U) > 0;
+  });
+  const auto status_after = [fails](ExitStatus printed) {
+    return fails && printed == ExitStatus::kOk ? ExitStatus::kRefused : printed;
+  };
+  if (options.json) return status_after(print_reply(*reply));
   std::vector<std::string> texts;
   for (const Json& mirror : all["mirrors"]) texts.push_back(mirror_text(mirror));
   if (texts.empty() && !options.name.empty()) {
     return report(ExitStatus::kRefused, "no mirror copies a topic of that name that you may describe");
   }
-  return print_text(texts.empty() ? "There is no mirror.\n" : fmt::to_string(fmt::join(texts, "\n")));
+  return status_after(print_text(texts.empty() ? "There is no mirror.\n" : fmt::to_string(fmt::join(texts, "\n"))));
 }
 
 ExitStatus print_history(client::Connection& connection, const MirrorOptions& options) {

@@ -54,7 +54,11 @@ class MirrorCase(NodeCase):
         return self.consumer(node, group).committed([TopicPartition(topic, 0)], 60)[0].offset
 
     def mirror(self, *words):
-        return self.cli(self.target, "mirror", *words)
+        if words[0] != "status":
+            return self.cli(self.target, "mirror", *words)
+        done = self.try_cli(self.target, "mirror", *words)
+        self.assertEqual((done.returncode in (0, 1), done.stderr), (True, ""))  # 1: it shows a failing mirror
+        return done.stdout
 
     def refusal(self, *words):
         done = self.try_cli(self.target, *words)

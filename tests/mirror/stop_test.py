@@ -28,6 +28,8 @@ class StopTest(MirrorCase):
         self.await_stop("t", "has deleted offsets 10 to 14")
         self.assertIn("! Mirror m has stopped in 1 of 1 partitions", self.try_cli(self.target, "status").stdout)
         self.assertIn("has stopped", self.refusal("mirror", "promote", "t"))
+        self.refusal("mirror", "status")
+        self.refusal("mirror", "status", "--json")
         self.restart(self.target)
         wanted = ['walrus_mirror_partitions_stopped{mirror="m"} 1', 'walrus_mirror_lag_records{mirror="m"} 10']
         url = f"http://127.0.0.1:{self.target.admin_port}/metrics"
@@ -37,6 +39,7 @@ class StopTest(MirrorCase):
         self.assertEqual([record[0] for record in self.read(self.target, "t")], [*range(10), *range(15, 20)])
         until(lambda: self.status("t")["skipped_records"] == 5, "the skip is counted")
         self.assertIn("skips offsets 10 to 14", self.log(self.target))
+        until(lambda: self.try_cli(self.target, "mirror", "status").returncode == 0, "the mirror is well")
 
     def test_a_first_copy_goes_on_when_retention_overtakes_it(self):
         self.create("t")
