@@ -90,7 +90,7 @@ void PartitionCopy::on_append_failed(const Error& error) {
 
 void PartitionCopy::on_described(const SourceTopic* topic) {
   if (topic == nullptr || topic->error == kafka::KafkaError::kUnknownTopicOrPartition) {
-    return retry_or_stop("the source no longer has the topic");
+    return retry_or_stop("the source no longer has the topic, or its ACLs hide it from the mirror's user");
   }
   if (topic->error != kafka::KafkaError::kNone) return retry("the source answers " + name_of(topic->error));
   if (!source_id.is_nil() && topic->id != source_id) {

@@ -139,7 +139,7 @@ class Verifier {
     for (const metadata::TopicPtr& topic : topics_) {
       const auto there = described.find(topic->name);
       if (there == described.end()) {
-        notices_.add_problem("the source no longer has it", topic->name);
+        notices_.add_problem("the source no longer has it, or its ACLs hide it from the mirror's user", topic->name);
       } else {
         found.push_back(&there->second);
       }

@@ -81,7 +81,7 @@ TEST_F(PartitionCopyTest, AMissingTopicStopsItOnlyIfThatLasts) {
   world_.run_for(PartitionCopy::kDoubtTime);
   copy.on_described(nullptr);
   EXPECT_TRUE(copy.progress().stopped());
-  EXPECT_THAT(copy.progress().problem(), HasSubstr("no longer has the topic"));
+  EXPECT_THAT(copy.progress().problem(), HasSubstr("no longer has the topic, or its ACLs hide it"));
 }
 
 TEST_F(PartitionCopyTest, ASourceThatIsAwayNeverStopsIt) {
