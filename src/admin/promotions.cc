@@ -14,6 +14,10 @@
 namespace walrus::admin {
 namespace {
 
+/// A promotion's record keeps this warning, and has no other mark of such a topic.
+constexpr std::string_view kUnfinishedReversal =
+    "its reversal had not finished, so it has all its own records, and none of the source's since they parted";
+
 using metadata::PromotionRecord;
 
 constexpr std::size_t kMaxListedPromotions = 500;
@@ -84,7 +88,7 @@ PromotionRecord::Topic entry_of(const metadata::View& view, const metadata::Topi
   if (const metadata::ReversalPtr reversal = metadata::find_mirror(view, topic.mirror)->reversals.get(topic.id)) {
     const std::string& set_aside = reversal->set_aside_name();
     entry.add_warnings(
-        "its reversal had not finished, so it has all its own records, and none of the source's since they parted" +
+        std::string(kUnfinishedReversal) +
         (set_aside.empty() ? "" : fmt::format(". Topic {} only repeats some, and can be deleted", set_aside)));
   } else if (!problem.empty() && !problem.ends_with(metadata::kHaltedProblem)) {
     entry.add_warnings(problem);
@@ -135,7 +139,10 @@ void add_warnings(const PromotionRecord& record, const PromotionRecord::Topic& t
   for (int i = 0; i < topic.cuts_size(); ++i) {
     behind += topic.source_ends(i) - std::min(topic.source_ends(i), topic.cuts(i));
   }
-  if (record.forced()) {
+  const auto is_of_reversal = [](const std::string& warning) { return warning.starts_with(kUnfinishedReversal); };
+  if (std::ranges::any_of(topic.warnings(), is_of_reversal)) {
+    // The topic was never a copy, so it has no lag.
+  } else if (record.forced()) {
     const std::string lag = topic.never_copied() ? "has partitions that were never copied"
                                                  : fmt::format("was {} offsets behind at its last report", behind);
     to.push_back(fmt::format("topic {} {}, and may lack all that the source got in the last {} s", topic.name(), lag,

@@ -59,7 +59,8 @@ void add_reversal_warnings(const Call& call, const metadata::MirrorInfo& ours, B
   if (!begun.parted_earlier.empty()) {
     report.warnings.push_back(fmt::format(
         "these topics are cut earlier than at their promotion, since one of the two sites has lost, deleted or "
-        "compacted records. So the source may have had some of what is set aside: {}",
+        "compacted records, or was promoted before its reversal had finished. So the source may have had some of what "
+        "is set aside: {}",
         some_names(begun.parted_earlier)));
   }
   std::erase_if(begun.active_groups,

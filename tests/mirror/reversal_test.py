@@ -229,8 +229,9 @@ class ReversalTest(MirrorCase, VersionsCase):
         # Its coordinator cannot take a step while the mirror is paused.
         self.try_cli(self.target, "mirror", *self.reversal_words("--wait", "0"))
         self.mirror("pause", "m")
-        if "its reversal had not finished" not in self.mirror("promote", "--all", "m", "--force"):
+        if "its reversal had not finished" not in (promoted := self.mirror("promote", "--all", "m", "--force")):
             self.skipTest("the reversal was faster than the pause")
+        self.assertNotIn("offsets behind", promoted)
         self.assertIn("run mirror reverse at the other one", self.refusal("mirror", *self.reversal_words()))
         self.source, self.target = self.target, self.source
         self.assertEqual(self.read(self.target, self.reverse()["set_aside_topic"]), new)
