@@ -160,6 +160,7 @@ std::string history_text(const nlohmann::json& history) {
   if (const std::size_t omitted = history.value("omitted_topics", 0U); omitted > 0) {
     texts.push_back(fmt::format("{} earlier topics are left out. Name one to see it.\n", omitted));
   }
+  if (history.contains("note")) texts.push_back(printable(history.value("note", "")) + "\n");
   return texts.empty() ? "No promotion is recorded.\n" : fmt::to_string(fmt::join(texts, "\n"));
 }
 

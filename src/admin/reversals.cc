@@ -18,14 +18,15 @@
 namespace walrus::admin {
 namespace {
 
-/// Joins at most ten of the names.
+/// Joins the first names, and counts the others.
 std::string some_names(const std::set<std::string>& names) {
-  constexpr std::size_t kMaxNames = 10;
+  constexpr std::size_t kMaxNames = 200;
   std::vector<std::string> named;
   for (auto name = names.begin(); name != names.end() && named.size() < kMaxNames; ++name) {
     named.push_back(printable(*name));
   }
-  return fmt::format("{}{}", fmt::join(named, ", "), names.size() > kMaxNames ? ", and others" : "");
+  if (names.size() > kMaxNames) named.push_back(fmt::format("and {} others", names.size() - kMaxNames));
+  return fmt::to_string(fmt::join(named, ", "));
 }
 
 void add_reversal_warnings(const Call& call, const metadata::MirrorInfo& ours, BegunReversal begun,

@@ -100,7 +100,11 @@ TextFlow list_mirrors(const admin::Call& call, std::string_view options, const i
   WALRUS_CO_ASSIGN(const MirrorsQuery query, parse_mirrors_query(options));
   WALRUS_CO_ASSIGN(const metadata::ViewPtr view, co_await admin::current_view(call, access::Action::kDescribeCluster));
   if (query.promotions) {
-    co_return api::json_text(api::promotions_json(admin::list_promotions(call, *view, query.topic)));
+    auto history = api::promotions_json(admin::list_promotions(call, *view, query.topic));
+    if (!view->has(metadata::Feature::kPromotions)) {
+      history["note"] = "The cluster's metadata level is too low to record promotions. Upgrade all nodes.";
+    }
+    co_return api::json_text(history);
   }
   co_return api::json_text(api::mirrors_json(admin::describe_mirrors(call, *view, loop.wall_ms(), query.topic)));
 }
