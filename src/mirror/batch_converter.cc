@@ -61,6 +61,9 @@ std::uint64_t BatchConverter::step() {
     const std::string_view batch = rest_.substr(0, size);
     rest_.remove_prefix(size);
     converted = convert(batch, budget);
+    if (!converted && next_ == first_ && !storage::check_batch(batch)) {
+      converted = skip_damaged(batch, converted.error());
+    }
   }
   if (!converted) {
     error_ = fmt::format("the source's batch at offset {} cannot be stored: {}", next_, converted.error().message());
@@ -131,6 +134,18 @@ Status BatchConverter::skip(const storage::BatchHeader& header, const Error& ref
   std::ranges::move(gap_batches(next_, header.end_offset(), epoch_, /*is_skipped=*/true), std::back_inserter(batches_));
   next_ = covered_ = header.end_offset();
   return {};
+}
+
+/// The damage may be in the header. So the batch ends where the next one begins, or else where its two counts agree.
+Status BatchConverter::skip_damaged(std::string_view batch, const Error& damage) {
+  const auto own = storage::parse_batch_header(batch);
+  std::uint64_t end = own && own->records == own->last_offset_delta + 1 ? own->end_offset().value() : 0;
+  if (rest_.size() >= kLengthPosition) end = load_big<std::uint64_t>(rest_.data());
+  if (end <= next_.value() || std::cmp_greater(end, last_stable_) || Offset(end) - next_ > kMaxGapBatchOffsets) {
+    return fail(damage);
+  }
+  rest_ = {};  // it may have been a marker, so the list of aborted transactions must be fetched again
+  return skip({.base_offset = next_, .last_offset_delta = static_cast<std::uint32_t>(Offset(end) - next_ - 1)}, damage);
 }
 
 void BatchConverter::cover_cleaned_tail() {

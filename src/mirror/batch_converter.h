@@ -37,7 +37,7 @@ class BatchConverter {
   static constexpr std::size_t kMaxEpochs = 8;
 
   /// `fetched` is the response to a read_committed Fetch from `next`, and outlives the converter.
-  /// `may_skip`: an intact batch that this cluster cannot store, as one that is too large, becomes a gap.
+  /// `may_skip`: a batch that is too large for this cluster becomes a gap. So does a damaged one, if it is the first.
   BatchConverter(const kafka::FetchResponse::Partition& fetched, Offset next, bool may_skip = false);
 
   /// Converts one batch. Returns the bytes that it has looked at; 0 at the end.
@@ -61,6 +61,7 @@ class BatchConverter {
   /// Follows the list of aborted transactions, as a consumer does.
   Result<bool> is_for_readers(const storage::BatchHeader& header, std::string_view batch);
   Status skip(const storage::BatchHeader& header, const Error& refusal);
+  Status skip_damaged(std::string_view batch, const Error& damage);
   Status add_records(std::string batch, storage::BatchHeader header);
   void cover_gap();
 

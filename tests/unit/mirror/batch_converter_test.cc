@@ -132,6 +132,33 @@ TEST(BatchConverter, SkipsABatchThatIsTooLargeOnlyWhenItMay) {
   }
 }
 
+TEST(BatchConverter, SkipsOnlyTheOffsetsOfADamagedBatchWhereverItsDamageIs) {
+  const auto batch_at = [](std::uint64_t offset) {
+    storage::BatchBuilder builder;
+    for (int i = 0; i < 3; ++i) builder.add("value", 1'000);
+    return builder.finish(Offset(offset));
+  };
+  constexpr std::size_t kChecksumPosition = 17;
+  for (std::size_t at = kChecksumPosition; at < batch_at(0).size(); ++at) {
+    std::string damaged = batch_at(10);
+    damaged[at] ^= 1;
+    for (const bool is_last : {false, true}) {
+      kafka::FetchResponse::Partition fetched{.last_stable_offset = 16};
+      fetched.records.batches.emplace_back(damaged + (is_last ? "" : batch_at(13)));
+      BatchConverter stops(fetched, Offset(10));
+      BatchConverter skips(fetched, Offset(10), /*may_skip=*/true);
+      while (stops.step() + skips.step() > 0) {
+      }
+      EXPECT_TRUE(stops.take_batches().empty() && stops.error()) << at;
+      const std::vector<ConvertedBatch> gaps = skips.take_batches();
+      if (is_last && at < storage::kBatchHeaderBytes && gaps.empty()) continue;  // nothing tells where it ends
+      ASSERT_EQ(gaps.size(), 1U) << at;
+      EXPECT_TRUE(gaps[0].is_skipped && gaps[0].base == Offset(10) && gaps[0].end == Offset(13)) << at;
+      EXPECT_TRUE(stops.error().value_or("").contains("offsets 10 to 12")) << at;
+    }
+  }
+}
+
 TEST(BatchConverter, StopsBeforeADamagedBatch) {
   std::mt19937_64 random(test_seed());
   SourceLog log(random);
