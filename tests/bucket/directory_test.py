@@ -126,6 +126,15 @@ class DirectoryTest(DirectoryCase):
             path.write_bytes(sound[:-1] + bytes([sound[-1] ^ 1]))
             self.assertIn(path.name, self.try_cli(node, "bucket", "check", self.bucket).stdout)
             path.write_bytes(sound)
+        unreadable = [min(self.bucket.glob("*/checkpoints/*")), path]
+        for each in unreadable:  # a link to itself fails for root, too
+            each.rename(self.folder / each.name)
+            each.symlink_to(each)
+        checked = self.try_cli(node, "bucket", "check", self.bucket)
+        self.assertEqual(checked.returncode, 1, checked)
+        self.assertRegex(checked.stdout, f"(?s)(?=.*{unreadable[0].name})(?=.*Not written by Walrus: notes)")
+        for each in unreadable:
+            (self.folder / each.name).replace(each)
         path.unlink()
         self.assertEqual(self.try_cli(node, "bucket", "check", "--quick", self.bucket).returncode, 1)
 

@@ -57,7 +57,7 @@ class BucketCheck {
 
   io::Flow<Status> check(CheckpointName name) {
     const auto checkpoint = co_await read_checkpoint(bucket_, name);
-    if (!checkpoint && !is_damage(checkpoint.error())) co_return fail(checkpoint.error());
+    if (!checkpoint && !is_fault_of_object(checkpoint.error())) co_return fail(checkpoint.error());
     const auto state = checkpoint ? restored_cluster(*checkpoint, {.node = NodeId(1), .disk_id = Uuid(1, 1)})
                                   : fail(checkpoint.error());
     std::vector<std::string> faults;

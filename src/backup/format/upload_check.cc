@@ -61,7 +61,7 @@ io::Flow<Status> UploadCheck::check_indexes(std::span<Segment> segments) {
   for (const Segment& each : segments) extents.push_back(Extent::index_of(each.segment->upload()));
   const auto found = co_await read(std::move(extents));
   for (std::size_t i = 0; i < segments.size(); ++i) {
-    if (!found[i] && !is_damage(found[i].error())) co_return fail(found[i].error());
+    if (!found[i] && !is_fault_of_object(found[i].error())) co_return fail(found[i].error());
     Segment& each = segments[i];
     const metadata::Upload& upload = each.segment->upload();
     const Result<UploadIndex> index = found[i] ? read_index(upload, *found[i]) : fail(found[i].error());
@@ -88,7 +88,7 @@ io::Flow<Status> UploadCheck::check_producers(std::span<Segment> segments) {
   const auto found = co_await read(std::move(extents));
   for (std::size_t i = 0; i < due.size(); ++i) {
     if (found[i]) continue;
-    if (!is_damage(found[i].error())) co_return fail(found[i].error());
+    if (!is_fault_of_object(found[i].error())) co_return fail(found[i].error());
     due[i]->outcome = fail(ErrorCode::kCorrupt, "its producer snapshot: " + found[i].error().detail);
   }
   co_return Status();
@@ -110,7 +110,7 @@ io::Flow<Status> UploadCheck::check_blocks() {
   for (const DueBlock& each : due) extents.push_back(each.block.extent(each.of->segment->upload()));
   const auto found = co_await read(std::move(extents));
   for (std::size_t i = 0; i < due.size(); ++i) {
-    if (!found[i] && !is_damage(found[i].error())) co_return fail(found[i].error());
+    if (!found[i] && !is_fault_of_object(found[i].error())) co_return fail(found[i].error());
     const Status sound = found[i] ? check_block(*found[i], due[i].before, due[i].block) : fail(found[i].error());
     if (sound) bytes_read_ += found[i]->size();
     if (due[i].of->outcome) due[i].of->outcome = sound;

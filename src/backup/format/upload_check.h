@@ -14,6 +14,9 @@
 
 namespace walrus::backup {
 
+/// A check reports such an error, and goes on. kIo is a file that cannot be read, in a bucket that is a directory.
+inline bool is_fault_of_object(const Error& error) { return is_damage(error) || error.code == ErrorCode::kIo; }
+
 class UploadCheck {
  public:
   /// All keys of uploads in the bucket. A key's value is true once a checkpoint needs that object.
