@@ -29,6 +29,7 @@
 #include "server/sized_settings.h"
 #include "server/temporary_directory.h"
 #include "server/try_bucket.h"
+#include "server/wal_directory.h"
 
 namespace {
 
@@ -135,7 +136,8 @@ int main(int argc, char** argv) {
     const int printed =
         print(usable ? Result<std::string>(describe_origins(config)) : fail(usable.error()), ExitCode::kUsage);
     if (printed != 0) return printed;
-    Status reached = server::try_bucket(config);
+    Status reached = server::check_wal_dir(config);
+    if (reached) reached = server::try_bucket(config);
     if (reached) reached = oidc::try_providers(config.oidc, config.oidc_providers);
     return reached ? 0 : refuse(ExitCode::kEnvironment, reached.error().detail);
   }

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -28,6 +29,21 @@ using Lock = std::unique_ptr<io::DirectoryLock>;
 
 /// A shard's log cycles through this much at least. On a smaller volume it would refuse writers permanently.
 constexpr std::uint64_t kMinBytesOfShard = (limits::kWalSpareFiles + 3) * limits::kWalFileBytes;
+
+Status check_volume_size(std::uint64_t bytes, const Config& config) {
+  if (bytes >= config.shards * kMinBytesOfShard) return {};
+  return fail(ErrorCode::kDiskFull,
+              fmt::format("the volume of --wal-dir has {} MiB, and needs {} MiB for each of {} shards",
+                          bytes / limits::kMiB, kMinBytesOfShard / limits::kMiB, config.shards));
+}
+
+/// The path itself, or the nearest one above it that exists.
+fs::path existing_part(const fs::path& path) {
+  std::error_code missing;
+  fs::path part = fs::absolute(path, missing);
+  while (part.has_relative_path() && !fs::exists(fs::symlink_status(part, missing))) part = part.parent_path();
+  return part;
+}
 
 bool is_same_directory(const std::string& one, const std::string& other) {
   std::error_code missing;
@@ -203,11 +219,7 @@ class Placement {
     const std::string& root = root_.path();
     WALRUS_TRY(disk_.make_durable_directories(root));
     const auto space = disk_.space(root);
-    if (!wal_volume(config_).empty() && space && space->size_bytes < config_.shards * kMinBytesOfShard) {
-      return fail(ErrorCode::kDiskFull,
-                  fmt::format("the volume of --wal-dir has {} MiB, and needs {} MiB for each of {} shards",
-                              space->size_bytes / limits::kMiB, kMinBytesOfShard / limits::kMiB, config_.shards));
-    }
+    if (!wal_volume(config_).empty() && space) WALRUS_TRY(check_volume_size(space->size_bytes, config_));
     WALRUS_ASSIGN(Lock lock, take_lock(disk_, root));
     WALRUS_ASSIGN(const auto logs, shards_in(disk_, root));
     if (!root_.has_owner() && !logs.empty()) {
@@ -258,6 +270,23 @@ class Placement {
 
 Result<std::unique_ptr<io::DirectoryLock>> place_wals(io::Disk& disk, const Config& config, const Identity& identity) {
   return Placement(disk, config, identity).run();
+}
+
+Status check_wal_dir(const Config& config) {
+  if (config.wal_dir.empty()) return {};
+  const fs::path part = existing_part(wal_root(config));
+  struct stat of_wal{};
+  struct stat of_data{};
+  struct statvfs volume{};
+  if (::stat(part.c_str(), &of_wal) != 0 || !S_ISDIR(of_wal.st_mode) || ::statvfs(part.c_str(), &volume) != 0) {
+    return fail(ErrorCode::kIo, fmt::format("--wal-dir: {} is not a directory", part.string()));
+  }
+  if ((volume.f_flag & ST_RDONLY) != 0 || volume.f_blocks == 0) {
+    return fail(ErrorCode::kIo, fmt::format("--wal-dir: {} is on a volume that takes no files", part.string()));
+  }
+  const bool is_apart =
+      ::stat(existing_part(config.node_directory()).c_str(), &of_data) == 0 && of_data.st_dev != of_wal.st_dev;
+  return is_apart ? check_volume_size(std::uint64_t{volume.f_blocks} * volume.f_frsize, config) : Status();
 }
 
 Status check_wal_links(io::Disk& disk, const Config& config) {

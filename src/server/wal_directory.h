@@ -22,6 +22,9 @@ namespace walrus::server {
 /// Returns the lock on the directory of the logs; null without --wal-dir. REQUIRES: the node's directory is locked.
 Result<std::unique_ptr<io::DirectoryLock>> place_wals(io::Disk& disk, const Config& config, const Identity& identity);
 
+/// For --check-config, which changes nothing, and may run as another user than the node.
+Status check_wal_dir(const Config& config);
+
 /// Only checks that each link leads to this node's log.
 Status check_wal_links(io::Disk& disk, const Config& config);
 

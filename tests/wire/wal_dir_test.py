@@ -132,6 +132,14 @@ class WalDir(NodeCase):
         self.assertIn("must not be within", self.refusal("--wal-dir", self.links[0]).stderr)
         self.run_and_crash("--wal-dir", self.wal)
 
+    def test_check_config_refuses_a_place_that_cannot_hold_the_logs(self):
+        (self.folder / "file").touch()
+        (self.folder / "link").symlink_to("nowhere")
+        for place, words in ("file/wal", "file is not a directory"), ("link", "link is not a directory"), ("/proc/wal", "takes no files"):
+            self.assertIn(words, self.refusal("--check-config", "--wal-dir", self.folder / place).stderr)
+        subprocess.run([WALRUSD, "--check-config", "--data-dir", self.folder, "--wal-dir", self.wal / "new"], check=True, capture_output=True)
+        self.assertFalse(self.wal.exists())
+
     def lose_volume(self):
         """The steps of the manual."""
         shutil.rmtree(self.wal)
