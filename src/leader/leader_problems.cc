@@ -36,8 +36,8 @@ void report_problems(const PartitionLeader& leader, const metadata::View& view, 
   };
   if (leader.missing_records_) {
     return unwritable("the only replica has lost its newest records",
-                      "Stop the node and put the files back, or go on without those records: `walrus-cli topic "
-                      "recover --lose-data`.");
+                      "If a segment's file is damaged and you have an intact copy, stop the node and put it back. "
+                      "Otherwise go on without those records: `walrus-cli topic recover --lose-data`.");
   }
   if (has_failed) {
     return unwritable("a write to the leader's disk has failed",

@@ -87,7 +87,7 @@ void PartitionLeader::report_missing_records() {
       known > end ? fmt::format("and {} to {} are missing", end, known.value() - 1) : "where damage begins";
   log::error("topic {} segment {}: the only copy ends at offset {}, {}. It can be read up to there, but not extended",
              name_, segment_id_, end, missing);
-  log::error("topic {}: put the right files back, or give up the rest with RECOVER {} lose-data", name_, name_);
+  log::error("topic {}: put an intact segment file back, or give up the rest with RECOVER {} lose-data", name_, name_);
 }
 
 Status PartitionLeader::append(std::string& batch, const AppendConditions& conditions,

@@ -28,7 +28,10 @@ std::unexpected<Error> no_space_on(std::vector<NodeId> nodes, std::string_view p
   std::ranges::sort(nodes);
   const std::string who = nodes.size() == 1 ? fmt::format("node {} has", nodes.front())
                                             : fmt::format("nodes {} have", fmt::join(nodes, ", "));
-  return fail(ErrorCode::kDiskFull, fmt::format("{} no space {}; trim or delete a topic, or add space", who, purpose));
+  return fail(
+      ErrorCode::kDiskFull,
+      fmt::format("{} no space {}; trim or delete a topic, or add space. Only more space helps a full --wal-dir", who,
+                  purpose));
 }
 
 }  // namespace

@@ -10,7 +10,8 @@
 namespace walrus::metadata {
 
 inline constexpr std::string_view kFullDiskAdvice =
-    "Trim or delete a topic, lower its retention_ms, or enlarge the disks. Writes resume by themselves.";
+    "Trim or delete a topic, lower its retention_ms, or enlarge the disks. Only more space helps a full "
+    "--wal-dir. Writes resume by themselves.";
 
 bool any_disk_is_full(const View& view);
 
