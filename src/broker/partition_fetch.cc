@@ -18,7 +18,7 @@ Status PartitionFetch::check(const metadata::PartitionInfo& current) {
   if (leader_epoch && *leader_epoch < current.first_intact_epoch()) {
     return fail(ErrorCode::kFenced, "the partition may have been truncated");
   }
-  if (from >= partition_start(current)) return {};
+  if (from >= current.start()) return {};  // a reader must not take a lost segment for a deleted one
   return fail(ErrorCode::kOffsetOutOfRange, fmt::format("the topic begins at {}", partition_start(current)));
 }
 

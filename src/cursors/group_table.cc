@@ -50,7 +50,7 @@ std::shared_ptr<const GroupContext> GroupTable::completed(GroupContext context) 
 std::shared_ptr<Group> GroupTable::open(const std::string& name, const metadata::GroupInfo& stored) {
   // A disk that lost its unsynced tail may end before the position that Raft has: never continue past the end.
   const metadata::PartitionPtr partition = metadata_.view()->find_partition(context_->partition);
-  const Offset start = partition ? partition->readable_start() : Offset(0);
+  const Offset start = partition ? partition->start() : Offset(0);
   auto group =
       Group::make(context_, name, stored, std::min(std::max(stored.offset, start), context_->records.high_watermark()));
   if (frozen_) group->freeze();

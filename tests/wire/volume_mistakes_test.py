@@ -1,5 +1,6 @@
 """A start without the volume can be undone, and a copy of a cluster leaves its original alone."""
 
+import json
 import os
 import shutil
 import signal
@@ -48,6 +49,26 @@ class VolumeMistakes(NodeCase):
         self.assertIn("have not failed over, and wait for it", self.cli(self.nodes[0], "node", "drain", "3", "--dry-run"))
         self.cli(self.nodes[0], "node", "remove", "3", "--lose-data")
         self.nodes[2].wait_until_ready()
+
+    def test_readers_stop_before_a_lost_first_segment(self):
+        def begins_on_node_3(topic):
+            self.client.ask(f"REGISTER {topic} replicas=1 segment_entries=2")
+            for value in range(3):
+                self.client.ask(f"PUT {topic} {value}")
+            first, second = json.loads(self.client.ask(f"STATE {topic}"))["segments"][:2]
+            return (first["replicas"], second["replicas"] != [3]) == ([3], True)
+
+        topic = next(filter(begins_on_node_3, (f"t{number}" for number in range(30))))
+        self.client.ask(f"COMMIT {topic} readers 1")
+        self.kill(self.nodes[2])
+        until(lambda: self.try_cli(self.nodes[0], "node", "remove", "3", "--lose-data").returncode == 0, "the node is removed")
+        for node in self.nodes[:2]:  # the groups are opened anew
+            self.start_on(node, self.folder)
+        for request in f"READ {topic} readers", f"GET {topic}", f"FETCH {topic} 0":
+            until(lambda: not (reply := self.client.once(request)).startswith(b"OK") and b"corrupt data" in reply, request)
+        self.assertEqual(self.client.records(f"FETCH {topic} earliest"), [(2, 2)])
+        self.cli(self.nodes[0], "topic", "trim", topic, "--before", "2", "--yes")
+        self.assertEqual(self.client.records(f"READ {topic} readers"), [(2, 2)])
 
     def test_a_copy_does_not_call_the_original_even_after_a_restart(self):
         for node in self.nodes:
