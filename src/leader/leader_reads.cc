@@ -93,6 +93,9 @@ void LeaderReads::await_appended(storage::OffsetDone done) {
 void LeaderReads::take(std::uint32_t max_records, std::size_t max_bytes, cursors::TakeDone done) {
   when_confirmed(std::move(done), [this, max_records, max_bytes](cursors::TakeDone respond) {
     if (Status may = may_read(metadata::kSharedGroup); !may) return respond(fail(may.error()));
+    if (owner_.missing_records() && groups_.shared().position() >= leader_.high_watermark()) {
+      return respond(fail(*owner_.missing_records()));
+    }
     groups_.shared().cursor().take(max_records, max_bytes, std::move(respond));
   });
 }
@@ -101,6 +104,12 @@ void LeaderReads::group(cursors::GroupCall call, cursors::GroupDone done) {
   if (owner_.sealing_or_retired()) return done(fail(ErrorCode::kNotLeader));
   // Moving or deleting the group would hide that there were more records.
   if (Status may = may_read(call.group); !may) return done(fail(may.error()));
+  if (owner_.missing_records() && call.is<cursors::verbs::Read>()) {
+    done = [missing = *owner_.missing_records(), done = std::move(done)](Result<cursors::GroupResponse> read) mutable {
+      if (read && read->first >= read->end) return done(fail(missing));
+      done(std::move(read));
+    };
+  }
   if (call.never_confirmed()) return groups_.execute(call, std::move(done));
   if (!call.confirmed_first()) return change_group(call, std::move(done));
   when_confirmed(std::move(done), [this, call = std::move(call)](cursors::GroupDone respond) {
@@ -139,8 +148,8 @@ void LeaderReads::read(Offset from, std::size_t max_bytes, Isolation isolation, 
                        io::DiskClass disk_class) {
   if (from < leader_.base()) return done(fail(ErrorCode::kNotLeader, "an earlier segment holds it"));
   if (Status served = serves(isolation); !served) return done(fail(served.error()));
-  if (owner_.missing_records() && from > leader_.high_watermark()) {
-    return done(fail(*owner_.missing_records()));  // not out of range
+  if (owner_.missing_records() && from >= leader_.high_watermark()) {
+    return done(fail(*owner_.missing_records()));  // neither the end nor out of range
   }
   if (from < watermarks().readable_end(isolation)) {
     return read_up_to_end(from, max_bytes, isolation, std::move(done), disk_class);

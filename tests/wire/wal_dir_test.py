@@ -1,5 +1,6 @@
 """--wal-dir: the write-ahead logs move without a loss, and a volume that is missing, swapped, old or full is noticed."""
 
+import json
 import os
 import pathlib
 import shutil
@@ -162,6 +163,11 @@ class WalDir(NodeCase):
 
         until(names_the_partition, "status names the partition")
         self.assertTrue(Client([self.one]).once("PUT t 0").startswith(b"ERR"))
+        client = Client([self.one])
+        end = json.loads(client.ask("STATE t"))["total_entries"]
+        for request in f"FETCH t {end}", "READ t readers", "GET t":
+            replies = [client.once(request) for _ in range(end + 1)]
+            self.assertIn(b"ERR corrupt data: the only copy", replies[-1], request)
 
     def witnesses(self):
         return [path.read_bytes() for path in self.folder.glob("node_1/witness/shard_*")]
