@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "cli/console.h"
+#include "cli/inspect_metadata.h"
 #include "cli/missing_offsets.h"
 #include "cli/node_directory.h"
 #include "cli/one_off.h"
@@ -134,6 +135,18 @@ std::vector<storage::SegmentKey> current_segments(std::vector<storage::SegmentKe
   return keys;
 }
 
+/// Adds the losses that a comparison of the segments with the metadata cannot show.
+void add_hidden_losses(io::Disk& disk, const std::string& directory, const metadata::View& view, const auto& is_wanted,
+                       std::vector<std::string>& gaps) {
+  for (const auto& [id, loss] : find_losses_of_wal(disk, directory, view)) {
+    if (is_wanted(view.find_partition(id).get())) gaps.push_back(loss);
+  }
+  const std::string witness = storage::layout::raft_witness(directory);
+  for (const Error& error : metadata::check_stored_files(disk, directory + "/raft", witness)) {
+    gaps.push_back("the metadata may lack topics and segments: " + error.detail);
+  }
+}
+
 Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, const ExportOptions& options) {
   const std::string& only = options.topic;
   if (is_running(disk, directory)) {
@@ -180,6 +193,7 @@ Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, con
   for (const std::string& damage : reader.damage()) print_error("damaged, and passed over: " + damage);
   std::vector<std::string> gaps = missing.find(is_wanted);
   gaps.insert(gaps.end(), suspects.begin(), suspects.end());
+  if (stored) add_hidden_losses(disk, directory, *view, is_wanted, gaps);
   for (const std::string& gap : gaps) print_error(gap);
   if (const std::string caveat = missing.caveat(); !caveat.empty()) std::cerr << caveat << "\n";
   if (!gaps.empty() && !options.allow_missing) {

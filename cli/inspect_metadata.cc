@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "cli/node_directory.h"
 #include "embedded/catalog_log.h"
@@ -10,6 +11,7 @@
 #include "metadata/service/stored_view.h"
 #include "metadata/state/partitions/known_end.h"
 #include "storage/layout.h"
+#include "storage/record_loss.h"
 
 namespace walrus::cli {
 namespace {
@@ -36,6 +38,22 @@ bool differs_from_sealed(const storage::Inspection& found, storage::SegmentKey k
 }
 
 }  // namespace
+
+std::map<PartitionId, std::string> find_losses_of_wal(io::Disk& disk, const std::string& directory,
+                                                      const metadata::View& view) {
+  std::map<PartitionId, std::string> losses;
+  const auto bound = storage::find_record_loss(disk, directory);
+  const auto node = owner_of(disk, directory);
+  if (!bound || !node) return losses;
+  for (const auto& [name, partition] : view.partitions()) {
+    const metadata::SegmentInfo& open = partition->last();
+    if (!open.has_replica(*node) || open.opened().value() > *bound) continue;
+    losses[partition->id] = fmt::format(
+        "topic {} (id {}) segment {}: it may lack records, since the node has lost a part of its write-ahead log", name,
+        partition->id, open.id);
+  }
+  return losses;
+}
 
 Result<std::vector<std::string>> find_missing(io::Disk& disk, const std::string& directory,
                                               const storage::Inspection& found) {
@@ -65,6 +83,7 @@ Result<std::vector<std::string>> find_missing(io::Disk& disk, const std::string&
                       partition->id, segment.id, end, expected.value() - 1, end));
     }
   }
+  for (auto& [id, loss] : find_losses_of_wal(disk, directory, *view)) missing.push_back(std::move(loss));
   return missing;
 }
 

@@ -10,24 +10,20 @@
 #include "base/planted_bug.h"
 #include "metadata/await_barrier.h"
 #include "storage/layout.h"
+#include "storage/record_loss.h"
 
 namespace walrus::node {
-namespace {
-
-constexpr std::string_view kBoundName = "promises lost at";
-
-}  // namespace
 
 void LostPromises::find_bound(io::Loop& loop, io::Disk& disk, metadata::MetadataClient& metadata,
                               const std::string& directory) {
   const std::string path = storage::layout::promises_lost_at(directory);
-  bound_ = parse_number_file(kBoundName, disk.read_file(path).value_or("")).value_or(0);
+  bound_ = parse_number_file(storage::kLossBoundName, disk.read_file(path).value_or("")).value_or(0);
   if (bound_ == 0) asking_.start(ask_cluster(loop, disk, metadata, directory));
 }
 
 Status LostPromises::save(io::Disk& disk, const std::string& directory) const {
   if (bound_ == 0) return {};
-  return disk.replace_file(storage::layout::promises_lost_at(directory), number_file(kBoundName, bound_));
+  return disk.replace_file(storage::layout::promises_lost_at(directory), number_file(storage::kLossBoundName, bound_));
 }
 
 io::Flow<> LostPromises::ask_cluster(io::Loop& loop, io::Disk& disk, metadata::MetadataClient& metadata,

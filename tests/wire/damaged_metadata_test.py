@@ -40,7 +40,9 @@ class DamagedMetadata(NodeCase):
         forced = subprocess.run([WALRUSD, "--data-dir", node.folder, "--force-new-cluster"], capture_output=True, text=True)
         self.assertIn("transactions and compacted topics need every entry", forced.stderr)
         self.assertNotEqual(forced.returncode, 0)
-        exported = subprocess.run([WALRUS_CLI, "export", directory], capture_output=True, text=True).stdout
+        export = subprocess.run([WALRUS_CLI, "export", directory], capture_output=True, text=True)
+        self.assertEqual((export.returncode, log.name in export.stderr), (1, True), export.stderr)
+        exported = export.stdout
         self.assertNotIn("aborted", exported)
         imported = self.try_cli(self.start(number=2), "import", "--topic", "t", stdin=exported)
         self.assertIn('1 records had "transaction":"unknown"', imported.stderr)

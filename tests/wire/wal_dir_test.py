@@ -188,6 +188,26 @@ class WalDir(NodeCase):
         self.lose_volume()
         self.assert_tells_of_a_loss()
 
+    def test_the_offline_tools_tell_of_a_segment_that_only_the_lost_volume_had(self):
+        self.launch(self.one, "--wal-dir", self.wal)
+        Client([self.one]).ask("REGISTER t")
+        self.one.process.terminate()
+        self.one.process.wait()
+        self.crash_after_the_witness_has_records()
+        self.lose_volume()
+        self.assert_tells_of_a_loss()
+        for status, words in (1, ["status"]), (0, ["topic", "recover", "t", "--lose-data"]):
+            self.assertEqual(self.try_cli(self.one, *words).returncode, status)
+            if status == 0:
+                Client([self.one]).ask("PUT t 0")
+            self.one.process.terminate()
+            self.one.process.wait()
+            for tool in "inspect", "export":
+                done = subprocess.run([WALRUS_CLI, tool, self.folder], capture_output=True, text=True, timeout=60)
+                told = "has lost a part of its write-ahead log" in done.stdout + done.stderr
+                self.assertEqual((done.returncode, told), (status, status == 1), done)
+            self.await_log(self.launch(self.one, "--wal-dir", self.wal), "Kafka clients can connect")
+
     def test_an_older_copy_of_the_volume_is_refused_and_then_told(self):
         self.run_and_crash("--wal-dir", self.wal, how=signal.SIGTERM)
         shutil.copytree(self.wal, self.folder / "snapshot")
