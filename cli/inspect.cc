@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <map>
 #include <unistd.h>
 
 #include "base/standard_streams.h"
@@ -23,6 +24,20 @@ namespace {
 
 void show_progress(std::uint64_t bytes_read) {
   print_stderr("\r\x1b[K{} read", as_bytes(static_cast<double>(bytes_read)));
+}
+
+/// An older version deletes segments without updating the file `lengths`.
+void forget_deleted_segments(io::Disk& disk, const std::string& directory,
+                             std::map<storage::SegmentKey, std::string>& segments) {
+  if (segments.empty()) return;
+  const metadata::ViewPtr view =
+      metadata::read_stored_view(disk, directory + "/raft").value_or(metadata::View::empty());
+  std::erase_if(segments, [&view](const auto& entry) {
+    const storage::SegmentKey key = entry.first;
+    const metadata::PartitionPtr partition = view->find_partition(key.partition);
+    if (partition) return partition->has_left_nodes(key.segment);
+    return view->version() > 0 && created_at(key.partition) <= view->version();
+  });
 }
 
 Result<NodeInspection> inspect_node(io::Disk& disk, const std::string& directory, const InspectOptions& options) {
@@ -44,7 +59,8 @@ Result<NodeInspection> inspect_node(io::Disk& disk, const std::string& directory
   // These checks need a stopped node: the metadata of a running node is newer than the files that were read above.
   if (!node.running) {
     std::vector<std::string>& damage = node.found.damage;
-    damage.insert(damage.end(), node.found.short_segments.begin(), node.found.short_segments.end());
+    forget_deleted_segments(disk, directory, node.found.short_segments);
+    for (const auto& [key, sentence] : node.found.short_segments) damage.push_back(sentence);
     const std::string witness = storage::layout::raft_witness(directory);
     for (const Error& error : metadata::check_stored_files(disk, directory + "/raft", witness)) {
       damage.push_back(error.detail);

@@ -29,12 +29,14 @@ namespace {
 std::string losses_of(const metadata::View& view, const metadata::PartitionInfo& partition,
                       const storage::Inspection& found, NodeId self) {
   std::string text;
+  bool is_at_start = true;  // no segment so far has a record here
   for (const metadata::SegmentInfo& segment : partition.segments) {
     const Offset end = found.end_of({partition.id, segment.id}, segment.base);
+    is_at_start = is_at_start && end == segment.base;
     if (segment.sealed()) {
       if (end >= segment.end || segment.fully_uploaded()) continue;
-      text += fmt::format("topic {}: offsets {} to {} are missing{}\n", partition.name, segment.base,
-                          segment.end.value() - 1,
+      text += fmt::format("topic {}: offsets {} to {} are missing{}{}\n", partition.name, segment.base,
+                          segment.end.value() - 1, is_at_start ? ", or retention or a trim had deleted them" : "",
                           end > segment.base ? fmt::format("; walrus-cli export reads those before {}", end) : "");
     } else if (!segment.has_replica(self) || !view.original(segment, self)) {
       text += fmt::format("topic {}: all records from offset {} on are missing\n", partition.name, segment.base);

@@ -89,9 +89,9 @@ class Inspector {
       const auto found = std::ranges::lower_bound(result_.segments, key, {}, &SegmentInspection::key);
       const bool has_file = found != result_.segments.end() && found->key == key;
       if (needed == 0 || (has_file && (found->sealed || found->bytes >= needed))) continue;
-      result_.short_segments.push_back(fmt::format("{}: {} of {} synced bytes are left",
-                                                   layout::segment_log(directory_, key), has_file ? found->bytes : 0,
-                                                   synced));
+      result_.short_segments.emplace(
+          key, fmt::format("{}: {} of {} synced bytes are left", layout::segment_log(directory_, key),
+                           has_file ? found->bytes : 0, synced));
     }
   }
 

@@ -59,11 +59,12 @@ struct Inspection {
   std::vector<LogInspection> logs;           ///< by shard
   std::map<SegmentKey, Offset> logged_ends;  ///< end of a segment's last batch in the WALs
   PromisesInspection promises;
-  std::vector<std::string> damage;          ///< of the other files (base/state_files.h)
-  std::vector<std::string> short_segments;  ///< a sentence for each unsealed segment whose file is too short or gone
-  std::vector<std::string> quarantined;     ///< names in quarantine/
-  std::vector<std::string> unknown;         ///< paths of files that are not the engine's
-  std::uint64_t bytes_read = 0;             ///< of segment files
+  std::vector<std::string> damage;  ///< of the other files (base/state_files.h)
+  std::map<SegmentKey, std::string>
+      short_segments;                    ///< a sentence for each unsealed segment whose file is too short or gone
+  std::vector<std::string> quarantined;  ///< names in quarantine/
+  std::vector<std::string> unknown;      ///< paths of files that are not the engine's
+  std::uint64_t bytes_read = 0;          ///< of segment files
 
   bool damaged() const;
   /// The end of this segment after the next start, from its file and the WALs; `base` when it has no batch.

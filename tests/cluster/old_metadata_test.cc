@@ -125,11 +125,20 @@ TEST_F(OldMetadata, NamesASegmentWhoseFileIsGoneAndGivesNoOffsetTwice) {
   Node& node = one.node(1);
   put_metadata_back(node);
   std::filesystem::remove(file_with(node, "old-10"));
-  EXPECT_THAT(force(node), ::testing::HasSubstr("topic logs: offsets 10 to 19 are missing"));
+  EXPECT_THAT(force(node), ::testing::HasSubstr("topic logs: offsets 10 to 19 are missing\n"));
   node.start_and_wait();
   EXPECT_THAT(node.request("FETCH logs 9"), ::testing::HasSubstr("old-9"));
   EXPECT_THAT(node.request("FETCH logs 20"), ::testing::HasSubstr("old-20"));
   EXPECT_EQ(node.request("APPEND logs new"), "OK 35");
+}
+
+TEST_F(OldMetadata, SaysThatAMissingFirstSegmentMayHaveBeenDeleted) {
+  Cluster one(1);
+  write_beyond_saved_metadata(one);
+  put_metadata_back(one.node(1));
+  std::filesystem::remove(file_with(one.node(1), "old-0"));
+  EXPECT_THAT(force(one.node(1)),
+              ::testing::HasSubstr("offsets 0 to 9 are missing, or retention or a trim had deleted"));
 }
 
 TEST_F(OldMetadata, SetsSegmentsAsideThatDoNotContinueTheirPartition) {

@@ -5,7 +5,7 @@ import re
 import subprocess
 
 from node_case import WALRUS_CLI, NodeCase
-from nodes import Client
+from nodes import Client, until
 
 MANUAL = pathlib.Path(__file__).parents[2] / "docs/reference/files.md"
 OF_A_START = ["node_1/location", "node_1/wal_location", "node_1/wal_start", "node_1/test_copy", "wal/node_1/owner", "wal/node_1/wal_start",
@@ -49,6 +49,18 @@ class StateFiles(NodeCase):
         self.stop()
         self.await_log(self.launch(self.one, *self.flags), "Kafka clients can connect")
         self.assertEqual(Client([self.one]).values("t"), [0])
+
+    def test_inspect_does_not_miss_a_segment_that_was_deleted_after_its_length_was_noted(self):
+        self.stop()
+        lengths = {path: path.read_bytes() for path in (self.folder / "node_1").rglob("lengths")}
+        self.await_log(self.launch(self.one, *self.flags), "Kafka clients can connect")
+        Client([self.one]).ask("DELETE t")
+        until(lambda: not list(self.folder.glob("node_1/topics/*/*.log")), "the segment is deleted")
+        self.stop()
+        for path, content in lengths.items():  # as a version that does not know these files leaves them
+            path.write_bytes(content)
+        done = subprocess.run([WALRUS_CLI, "inspect", self.folder / "node_1"], capture_output=True, text=True, timeout=60)
+        self.assertEqual(done.returncode, 0, done.stdout)
 
     def test_inspect_names_each_of_them(self):
         self.stop()
