@@ -68,8 +68,8 @@ Result<std::optional<Snapshot>> DiskState::load_files(const std::optional<Witnes
 
 Result<std::optional<Snapshot>> DiskState::load_either_snapshot() {
   auto snapshot = load_snapshot(disk_, directory_);
-  if (recovery_.witness.empty() || (!snapshot && !is_damage(snapshot))) return snapshot;
-  std::optional<Snapshot> second = read_second_snapshot(disk_, directory_, !snapshot);
+  if (recovery_.witness.empty()) return snapshot;
+  std::optional<Snapshot> second = read_second_snapshot(disk_, directory_, snapshot);
   if (!second) return snapshot;
   WALRUS_TRY(promote_second_snapshot(disk_, directory_, second->index));
   note_mended(snapshot ? snapshot_path(directory_, second->index) + ": it is missing" : snapshot.error().detail);

@@ -47,10 +47,12 @@ io::Flow<Status> copy_in_steps(io::Loop& loop, io::Disk& disk, std::string from_
 
 std::string second_snapshot_path(const std::string& directory) { return directory + "/second-snapshot"; }
 
-std::optional<Snapshot> read_second_snapshot(io::Disk& disk, const std::string& directory, bool is_damaged) {
+std::optional<Snapshot> read_second_snapshot(io::Disk& disk, const std::string& directory,
+                                             const Result<std::optional<Snapshot>>& first) {
+  if (!first && first.error().code != ErrorCode::kCorrupt) return std::nullopt;
   const std::uint64_t index = index_of_second_snapshot(disk, directory);
   const std::uint64_t newest = newest_snapshot_index(disk, directory).value_or(UINT64_MAX);
-  if (index == 0 || index < newest || (index == newest && !is_damaged)) return std::nullopt;
+  if (index == 0 || index < newest || (index == newest && first)) return std::nullopt;
   auto snapshot = decode_snapshot(disk.read_file(second_snapshot_path(directory)).value_or(""));
   return snapshot ? std::optional(*std::move(snapshot)) : std::nullopt;
 }

@@ -14,8 +14,9 @@ namespace walrus::raft {
 
 std::string second_snapshot_path(const std::string& directory);
 
-/// The copy, if it is intact and can stand in: for a snapshot that is missing or older, or that `is_damaged`. Blocking.
-std::optional<Snapshot> read_second_snapshot(io::Disk& disk, const std::string& directory, bool is_damaged);
+/// The copy, if it is intact and can stand in for `first`: a snapshot that is missing, older or damaged. Blocking.
+std::optional<Snapshot> read_second_snapshot(io::Disk& disk, const std::string& directory,
+                                             const Result<std::optional<Snapshot>>& first);
 
 /// Makes the copy the snapshot with this index. Blocking.
 Status promote_second_snapshot(io::Disk& disk, const std::string& directory, std::uint64_t index);

@@ -157,7 +157,7 @@ Status finish_snapshot(io::Disk& disk, const std::string& directory, std::uint64
   return remove_others(disk, directory, name_of(index));
 }
 
-Result<std::optional<Snapshot>> load_snapshot(io::Disk& disk, const std::string& directory) {
+Result<std::optional<Snapshot>> read_snapshot(io::Disk& disk, const std::string& directory) {
   WALRUS_ASSIGN(const auto names, names_in(disk, directory));
   if (names.empty()) return std::nullopt;
   const std::string path = directory + "/" + names.back();
@@ -167,8 +167,13 @@ Result<std::optional<Snapshot>> load_snapshot(io::Disk& disk, const std::string&
   if (name_of(snapshot->index) != names.back()) {
     return fail(ErrorCode::kCorrupt, path + ": the file's name has another index than its content");
   }
-  WALRUS_TRY(remove_others(disk, directory, names.back()));
   return std::move(*snapshot);
+}
+
+Result<std::optional<Snapshot>> load_snapshot(io::Disk& disk, const std::string& directory) {
+  auto snapshot = read_snapshot(disk, directory);
+  if (snapshot && *snapshot) WALRUS_TRY(remove_others(disk, directory, name_of((*snapshot)->index)));
+  return snapshot;
 }
 
 Status save_snapshot(io::Disk& disk, const std::string& directory, const Snapshot& snapshot) {

@@ -33,6 +33,8 @@ Result<Snapshot> decode_snapshot(std::string_view file);
 /// The newest snapshot; empty when there is none. kCorrupt with the path for damage. Removes the leftovers of
 /// an interrupted save_snapshot().
 Result<std::optional<Snapshot>> load_snapshot(io::Disk& disk, const std::string& directory);
+/// As load_snapshot(), but changes nothing.
+Result<std::optional<Snapshot>> read_snapshot(io::Disk& disk, const std::string& directory);
 /// Durable when it returns.
 Status save_snapshot(io::Disk& disk, const std::string& directory, const Snapshot& snapshot);
 

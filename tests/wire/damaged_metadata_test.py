@@ -1,10 +1,10 @@
-"""A single node whose Raft log has lost the only entries that told of its transactions."""
+"""A single node whose Raft log or snapshots are damaged."""
 
 import pathlib
 import subprocess
 
 from node_case import WALRUS_CLI, WALRUSD, NodeCase
-from nodes import Client
+from nodes import Client, until
 from transactional import Transactional
 
 BLOCK = 4096
@@ -16,6 +16,26 @@ class DamagedMetadata(NodeCase):
 
     def test_the_same_holds_for_a_lost_end(self):
         self.lose_transactions(lambda log: log[:BLOCK])
+
+    def test_a_whole_log_replaces_two_damaged_snapshots(self):
+        node = self.start()
+        Client([node]).ask("REGISTER t")
+        Client([node]).ask("PUT t 7")
+        raft = self.folder / "node_1/raft"
+        (raft / "vote").write_text("damaged")
+        self.try_cli(node, "scrub", "--wait")  # it writes all of Raft's files anew, and so a snapshot
+
+        def snapshots():
+            return [path for path in raft.glob("*snapshot*") if path.suffix != ".new"]
+
+        until(lambda: len(snapshots()) == 2, "both copies are written")
+        node.process.terminate()
+        self.await_exit(node, 0)
+        for path in snapshots():
+            path.write_bytes(path.read_bytes()[:-1])
+        self.await_exit(self.launch(node), 6)
+        subprocess.run([WALRUSD, "--data-dir", node.folder, "--force-new-cluster"], check=True, stdout=subprocess.DEVNULL)
+        self.assertEqual(Client([self.launch(node)]).values("t"), [7])
 
     def lose_transactions(self, damage):
         node = self.start()

@@ -37,20 +37,32 @@ Status apply(ClusterState& state, std::uint64_t index, const raft::Entry& entry)
 
 /// Restores the newest snapshot, or its second copy.
 Status restore_snapshot(io::Disk& disk, const std::string& directory, ClusterState& state) {
-  WALRUS_ASSIGN(const std::uint64_t newest, raft::newest_snapshot_index(disk, directory));
-  const std::string path = raft::snapshot_path(directory, newest);
-  Result<raft::Snapshot> snapshot = raft::Snapshot();
-  if (newest > 0) {
-    WALRUS_ASSIGN(const std::string bytes, disk.read_file(path));
-    snapshot = raft::decode_snapshot(bytes);
+  auto first = raft::read_snapshot(disk, directory);
+  std::optional<raft::Snapshot> snapshot = raft::read_second_snapshot(disk, directory, first);
+  if (!snapshot) {
+    WALRUS_ASSIGN(snapshot, std::move(first));
   }
-  if (auto second = raft::read_second_snapshot(disk, directory, !snapshot)) snapshot = *std::move(second);
-  if (!snapshot) return located(snapshot.error(), path);
-  if (snapshot->index == 0) return {};
-  if (const Status restored = state.restore(snapshot->data); !restored) return located(restored.error(), path);
+  if (!snapshot) return {};
+  if (const Status restored = state.restore(snapshot->data); !restored) {
+    return located(restored.error(), raft::snapshot_path(directory, snapshot->index));
+  }
   if (state.version() < snapshot->index) state.advance(snapshot->index);
   state.set_members(snapshot->members);
   return {};
+}
+
+/// A log that is not compacted yet has all entries of the snapshot.
+bool log_replaces_snapshot(io::Disk& disk, const std::string& directory) {
+  const auto log = raft::read_log_files(disk, directory);
+  return log && log->first_index == 1 &&
+         log->entries.size() >= raft::newest_snapshot_index(disk, directory).value_or(UINT64_MAX);
+}
+
+/// As restore_snapshot(), but leaves the state empty if both copies are damaged and the log can do without them.
+Status restore_needed_snapshot(io::Disk& disk, const std::string& directory, ClusterState& state) {
+  const Status restored = restore_snapshot(disk, directory, state);
+  const bool is_damaged = !restored && restored.error().code == ErrorCode::kCorrupt && state.version() == 0;
+  return is_damaged && log_replaces_snapshot(disk, directory) ? Status() : restored;
 }
 
 }  // namespace
@@ -71,7 +83,7 @@ std::vector<Error> check_stored_files(io::Disk& disk, const std::string& directo
 Result<std::vector<std::string>> salvage_stored_state(io::Disk& disk, const std::string& directory,
                                                       ClusterState& state) {
   std::vector<std::string> gaps;
-  WALRUS_TRY(restore_snapshot(disk, directory, state));
+  WALRUS_TRY(restore_needed_snapshot(disk, directory, state));
   const auto whole = view_after_stored_log(disk, directory, state);
   if (whole) return gaps;
   if (whole.error().code != ErrorCode::kCorrupt) return fail(whole.error());
