@@ -171,7 +171,8 @@ std::optional<NodeFacts> parse_facts(std::string_view text) {
                  .disk = {.size_bytes = metrics["disk_size_bytes"].count(),
                           .free_bytes = metrics["disk_free_bytes"].count(),
                           .reserve_bytes = metrics["disk_reserve_bytes"].count(),
-                          .growth_bytes_per_day = metrics["disk_growth_bytes_per_day"].count()},
+                          .growth_bytes_per_day = metrics["disk_growth_bytes_per_day"].count(),
+                          .quarantine_bytes = metrics["quarantine_bytes"].count()},
                  .scrub = {.finished_ms = scrub["finished_ms"].time(),
                            .interval_seconds = scrub["interval_seconds"].time(),
                            .follows_damage = scrub["follows_damage"].flag()},
@@ -183,6 +184,9 @@ std::optional<NodeFacts> parse_facts(std::string_view text) {
                  .memory = read_memory(metrics["memory"]),
                  .cluster = read_cluster(metrics)};
   if (metrics["disk_free_inodes"].exists()) node.disk.free_inodes = metrics["disk_free_inodes"].count();
+  for (const Field one : metrics["unsafe_settings"].list()) {
+    node.unsafe_settings.push_back({.cause = one["cause"].text(), .advice = one["advice"].text()});
+  }
   for (const Field one : metrics["certificates"].list()) {
     node.certificates.push_back({.name = one["name"].text(),
                                  .flag = one["flag"].text(),

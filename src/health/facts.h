@@ -39,6 +39,12 @@ struct ReportedProblem {
   Problem problem;
 };
 
+/// A setting that works, but protects less than it seems to.
+struct UnsafeSetting {
+  std::string cause;   ///< begins in lower case
+  std::string advice;  ///< whole sentences
+};
+
 /// A node's link to another node.
 struct LinkFacts {
   NodeId peer;
@@ -119,6 +125,7 @@ struct NodeFacts {
     std::uint64_t free_bytes = 0;
     std::uint64_t reserve_bytes = 0;
     std::uint64_t growth_bytes_per_day = 0;
+    std::uint64_t quarantine_bytes = 0;
     std::optional<std::uint64_t> free_inodes = {};
   } disk = {};
   struct Scrub {
@@ -132,6 +139,7 @@ struct NodeFacts {
   std::string oidc_error = {};
   std::uint64_t refused_tokens = 0;
   bool open_despite_users = false;
+  std::vector<UnsafeSetting> unsafe_settings = {};
   MemoryFacts memory = {};
   ClusterFacts cluster = {};
 };

@@ -70,6 +70,8 @@ inline constexpr auto kKinds = std::to_array<Kind>({
     {"certificate_expiring", Severity::kWarning},
     {"tokens_refused", Severity::kWarning},
     {"open_to_all", Severity::kWarning},
+    {"unsafe_setting", Severity::kWarning},
+    {"quarantine_large", Severity::kWarning},
     {"scrub_late", Severity::kWarning},
     {"compaction_paused", Severity::kWarning},
     {"long_transaction", Severity::kWarning, "transactions"},

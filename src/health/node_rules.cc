@@ -15,6 +15,8 @@ constexpr std::uint64_t kDiskWarningHours = 72;
 constexpr std::uint64_t kFewInodes = 2'000;
 constexpr std::uint64_t kManyRefusedTokens = 3;
 constexpr std::int64_t kLateScrubMarginSeconds = 60;
+constexpr std::uint64_t kLargeQuarantineBytes = 10'240 * limits::kMiB;
+constexpr std::uint64_t kLargeQuarantineDivisor = 20;
 
 void check_disk(const NodeFacts& node, Findings& findings) {
   constexpr const char* kAdvice = "Shorten the retention of large topics, or enlarge the disk.";
@@ -32,6 +34,13 @@ void check_disk(const NodeFacts& node, Findings& findings) {
            fmt::format("at its present growth, the disk of node {} is full within {}", node.id, counted(hours, "hour")),
            kAdvice});
     }
+  }
+  if (disk.quarantine_bytes > std::min(kLargeQuarantineBytes, disk.size_bytes / kLargeQuarantineDivisor)) {
+    findings.push_back(
+        {kind("quarantine_large"),
+         fmt::format("node {} has {} MiB in quarantine/", node.id, disk.quarantine_bytes / limits::kMiB),
+         "Walrus never deletes these files. `walrus-cli export <file>` reads their records. Delete those "
+         "that you do not need."});
   }
   if (disk.free_inodes && *disk.free_inodes < kFewInodes) {
     findings.push_back({kind("inodes_nearly_gone"),
@@ -105,6 +114,9 @@ void check_logins(const NodeFacts& node, Findings& findings) {
         {kind("tokens_refused"),
          fmt::format("node {} has refused all of the last {} OAuth tokens", node.id, node.refused_tokens),
          "Its log gives the reason. Compare --oidc-issuer and --oidc-audience with a token."});
+  }
+  for (const UnsafeSetting& setting : node.unsafe_settings) {
+    findings.push_back({kind("unsafe_setting"), fmt::format("node {}: {}", node.id, setting.cause), setting.advice});
   }
   if (node.open_despite_users) {
     findings.push_back(

@@ -59,8 +59,8 @@ Status check_is_access_token(const Jwt& token, const Settings& settings) {
   const bool has_scopes = claims.contains("scope") || claims.contains("scp");
   if (kind == TokenKind::kUnstated && claims.contains("nonce") && !has_scopes && !settings.allows_nonce) {
     return bad_token(
-        "has a nonce and no scopes, like an ID token; send the access token. If it is one, the node needs "
-        "--oidc-allow-nonce");
+        "has a nonce and no scopes, like an ID token; send the access token. If it is one, the node needs " +
+        setting_name(settings, "allow-nonce"));
   }
   if (claims.contains("cnf")) {
     return bad_token("is bound to a key (cnf), of which a node takes no proof; send a bearer token");

@@ -47,16 +47,6 @@ Result<access::TokenUser> with_groups_of(const std::string& access_token, access
   return user;
 }
 
-/// A refusal names flags, but a named provider has its settings in its section of the providers file.
-Error with_settings_of(const Settings& provider, Error error) {
-  constexpr std::string_view kFlag = "--oidc-";
-  if (provider.name.empty()) return error;
-  for (std::size_t at = error.detail.find(kFlag); at != std::string::npos; at = error.detail.find(kFlag, at)) {
-    error.detail.replace(at, kFlag.size(), fmt::format("[{}] ", provider.name));
-  }
-  return error;
-}
-
 KeyCache::Read read_and_store(const Settings& settings, const KeyStore& store) {
   return [&settings, store = store](const std::stop_token& stop) mutable {
     Result<Published> published = read_published(settings, stop);
@@ -148,7 +138,7 @@ void Provider::verify(const std::shared_ptr<Check>& check) {
   // The claims come first: a token for another service gets an error that says so, and costs the provider nothing.
   auto user = check->nonce ? user_of_id_token(*token, settings, now_ms, *check->nonce)
                            : user_of_access_token(*token, settings, now_ms);
-  if (!user) return check->done(fail(with_settings_of(settings, user.error())));
+  if (!user) return check->done(fail(user.error()));
   if (const auto published = keys.current(); published && published->keys.verifies(*token)) {
     return check->done(with_groups_of(check->access_token, *std::move(user), published->keys, settings, now_ms));
   }

@@ -22,6 +22,8 @@ constexpr SettingRow kSettingRows[] = {
     {"fallback-user-claim", "CLAIM", &Settings::fallback_user_claim, "the claim for tokens that lack the user claim"},
     {"fallback-user-prefix", "TEXT", &Settings::fallback_user_prefix,
      "what ACLs have between the user prefix and such a name"},
+    {"fallback-client", "NAME", &Settings::fallback_clients,
+     "a name that may log in by the fallback claim; repeatable"},
     {"groups-claim", "CLAIM", &Settings::groups_claim, "the claim with the user's groups"},
     {"ca", "FILE", &Settings::ca_file, "the CA of the provider's certificate, in place of the system's"},
     {"keys-url", "URL", &Settings::keys_url, "the provider's JWK Set, in place of the one that discovery names"},

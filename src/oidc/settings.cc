@@ -55,6 +55,9 @@ Status check_user_names(const Settings& settings) {
   if (settings.fallback_user_claim.empty() && settings.fallback_user_prefix != Settings().fallback_user_prefix) {
     return wrong_setting("--oidc-fallback-user-prefix needs --oidc-fallback-user-claim");
   }
+  if (settings.fallback_user_claim.empty() && !settings.fallback_clients.empty()) {
+    return wrong_setting("--oidc-fallback-client needs --oidc-fallback-user-claim");
+  }
   return {};
 }
 

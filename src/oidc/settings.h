@@ -18,7 +18,8 @@ struct Settings {
   std::string user_claim = "sub";
   std::string user_prefix = "oidc:";
   std::string fallback_user_claim = {};
-  std::string fallback_user_prefix = "client:";  ///< follows user_prefix
+  std::string fallback_user_prefix = "client:";    ///< follows user_prefix
+  std::vector<std::string> fallback_clients = {};  ///< values of the fallback claim that may log in; empty: all
   std::string groups_claim = {};
   std::string ca_file = {};
   std::string keys_url = {};
@@ -31,6 +32,11 @@ struct Settings {
 
   friend bool operator==(const Settings&, const Settings&) = default;
 };
+
+/// For a message: the flag, or for a named provider the key in its section of the providers file.
+inline std::string setting_name(const Settings& provider, const std::string& key) {
+  return (provider.name.empty() ? "--oidc-" : '[' + provider.name + "] ") + key;
+}
 
 /// kInvalidArgument names the flag that is wrong, missing or without effect. Reads the files, and asks no server.
 Status check_settings(const Settings& settings);

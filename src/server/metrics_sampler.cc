@@ -177,6 +177,9 @@ void MetricsSampler::add_security(const metadata::View& view, stats::NodeMetrics
   const metadata::AccessPtr access = view.version() == 0 ? context_.access_at_start.stored : view.access();
   metrics.open_to_all = !context_.config.require_login && metadata::is_open_to_all(access);
   metrics.has_users = access && !access->users.empty();
+  risks_.refresh(access, loop_.now());
+  metrics.unsafe_settings = risks_.unsafe_settings();
+  metrics.quarantine_bytes = risks_.quarantine_bytes();
   metrics.logins = security.logins().succeeded;
   metrics.failed_logins = security.logins().failed;
   if (loop_.wall_ms() < security.logins().token_refused_ms + kRefusedTokensKeptMs) {

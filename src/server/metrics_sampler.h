@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "io/posix_disk.h"
+#include "server/local_risks.h"
 #include "server/shard_thread.h"
 #include "stats/disk_growth.h"
 #include "stats/health_scan.h"
@@ -32,6 +33,7 @@ class MetricsSampler {
   const std::int64_t started_ms_ = loop_.wall_ms();
   stats::HealthScan health_{loop_, context_.config.node_id};
   stats::DiskGrowth disk_growth_;
+  mutable LocalRisks risks_{disk_, context_.config};  // a cache
 };
 
 }  // namespace walrus::server

@@ -95,6 +95,12 @@ Json problems_json(const Problems& problems) {
   return list;
 }
 
+Json unsafe_settings_json(const std::vector<health::UnsafeSetting>& settings) {
+  Json all = Json::array();
+  for (const health::UnsafeSetting& one : settings) all.push_back({{"cause", one.cause}, {"advice", one.advice}});
+  return all;
+}
+
 Json certificates_json(const std::vector<health::CertificateExpiry>& certificates) {
   Json list = Json::array();
   for (const health::CertificateExpiry& one : certificates) {
@@ -207,6 +213,8 @@ std::string metrics_json(const NodeMetrics& metrics) {
                {"certificates", certificates_json(metrics.certificates)},
                {"has_users", metrics.has_users},
                {"refused_tokens", metrics.refused_tokens},
+               {"unsafe_settings", unsafe_settings_json(metrics.unsafe_settings)},
+               {"quarantine_bytes", metrics.quarantine_bytes},
                {"cleaner_paused", metrics.cleaner.paused},
                {"oldest_transaction_age_ms", metrics.transactions.oldest_age_ms},
                {"detached", metrics.is_detached},

@@ -57,6 +57,8 @@ struct NodeMetrics {
   std::uint32_t shards = 0;
   bool open_to_all = true;  ///< nobody has to log in
   bool has_users = false;
+  std::vector<health::UnsafeSetting> unsafe_settings = {};
+  std::uint64_t quarantine_bytes = 0;
   std::uint64_t refused_tokens = 0;  ///< in a row, and lately
   std::uint64_t logins = 0;          ///< since the start
   std::uint64_t failed_logins = 0;   ///< since the start

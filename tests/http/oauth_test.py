@@ -200,6 +200,20 @@ class OauthTest(ApiCase):
         self.http(self.issuer.token())("GET /topics")
         self.assertNotIn("tokens", self.cli(self.first, "status"))
 
+    def test_status_warns_of_a_denial_without_its_provider_and_of_a_fallback_for_all(self):
+        fallback = ["--oidc-user-claim", "name", "--oidc-fallback-user-claim", "sub"]
+        self.secure(*fallback)
+        self.cli(self.first, "acl", "add", "Group:@partnr:temps", "all", "topic", "orders", "--deny")
+        until(lambda: "identity provider partnr, which the node does not have" in self.try_cli(self.first, "status").stdout, "a warning")
+        self.assertIn("--oidc-fallback-user-claim applies to every client", self.cli(self.first, "status", "--wait", "60"))
+        self.cli(self.first, "acl", "remove", "Group:@partnr:temps")
+        self.first.process.kill()
+        self.first.process.wait()
+        self.await_log(self.launch(self.first, *self.flags, *fallback, "--oidc-fallback-client", "shop"), "Kafka clients can connect")
+        self.assertNotRegex(self.cli(self.first, "status", "--wait", "60"), "fallback|DENY")
+        self.assertEqual(self.http(self.issuer.token(sub="shop"))("GET /login")["user"], "oidc:client:shop")
+        self.refused(self.http(self.issuer.token(sub="portal")).send("GET /login"), 401, "does not name")
+
     def test_keys_rotate_and_outlast_the_provider(self):
         self.secure()
         old, new = self.http(self.issuer.token()), self.http(self.issuer.token("next"))

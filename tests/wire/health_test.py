@@ -30,6 +30,19 @@ class Health(NodeCase):
     def await_tolerance(self, node, text):
         until(lambda: f"\nFailures tolerated: {text}\n" in self.try_cli(node, "status").stdout, f"{text} is tolerated")
 
+    def test_credentials_for_any_server_and_a_large_quarantine_get_warnings(self):
+        login = "security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.username=u\nsasl.password=p\n"
+        (credentials := self.folder / "credentials").mkdir()
+        for name, text in {"loose": login, "bound": login + "bootstrap.servers=127.0.0.1:1", "plain": "security.protocol=SSL"}.items():
+            (credentials / name).write_text(text)
+        node = self.start("--mirror-credentials-dir", credentials)
+        status = self.cli(node, "status", "--wait", "60")
+        self.assertEqual((status.count("have no bootstrap.servers"), "credentials loose" in status, "quarantine" in status), (1, True, False))
+        (self.folder / "node_1/quarantine").mkdir(exist_ok=True)
+        with open(self.folder / "node_1/quarantine/sparse.log", "wb") as sparse:
+            sparse.truncate(11 << 30)
+        until(lambda: "node 1 has 11264 MiB in quarantine/" in self.cli(node, "status"), "the quarantine is measured again")
+
     def test_tolerance_follows_voters_and_replicas(self):
         first, second = self.start_cluster(2, "--shards", "1")
         self.cli(first, "topic", "create", "orders")

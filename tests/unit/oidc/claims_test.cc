@@ -131,6 +131,15 @@ TEST(Claims, KeepTheNamesOfTheFallbackClaimApart) {
   EXPECT_THAT(claimed(R"("email": "a@x")", settings), HasSubstr("not verified"));
 }
 
+TEST(Claims, FallBackOnlyForTheClientsThatAreNamed) {
+  Settings settings{.user_claim = "n", .fallback_user_claim = "azp", .fallback_clients = {"shop"}};
+  EXPECT_EQ(claimed(R"("azp": "shop")", settings), "oidc:client:shop *");
+  EXPECT_EQ(claimed(R"("azp": "portal", "n": "anna")", settings), "oidc:anna *");
+  EXPECT_THAT(claimed(R"("azp": "portal")", settings), HasSubstr("--oidc-fallback-client does not name"));
+  settings.name = "b";
+  EXPECT_THAT(claimed(R"("azp": "portal")", settings), HasSubstr("[b] fallback-client does not name"));
+}
+
 TEST(Claims, NameNoUserOrGroupOfAnotherProvider) {
   EXPECT_EQ(claimed(R"("sub": "@b:s", "g": ["g", "@b:g"])", {.name = "a", .user_prefix = "@a:", .groups_claim = "g"}),
             "@a:@b:s Group:@a:@b:g,Group:@a:g");
