@@ -82,8 +82,7 @@ void Login::on_message(std::string_view message, Done done) {
     return done(fail(ErrorCode::kLoginFailed, "message too long"));
   }
   const metadata::AccessPtr& access = authenticator_.authorizer.access();
-  if (const Status current = authenticator_.authorizer.check_current();
-      !current && (!access || access->users.empty())) {
+  if (const Status current = authenticator_.authorizer.check_current(); !current && !metadata::has_users(access)) {
     plain_ = false;
     hash_.reset();
     return done(fail(current.error()));

@@ -22,7 +22,7 @@ FirstUser::FirstUser(io::Loop& loop, metadata::MetadataClient& metadata, metadat
 
 void FirstUser::make() {
   const metadata::ViewPtr view = metadata_.view();
-  const bool has_users = view->access() && !view->access()->users.empty();
+  const bool has_users = metadata::has_users(view->access());
   const bool only_first = command_.set_user().must() == metadata::SetUser::BE_FIRST;
   if (begun_ || !view->has(metadata::Feature::kUsers)) return;
   begun_ = true;

@@ -176,7 +176,7 @@ void MetricsSampler::add_security(const metadata::View& view, stats::NodeMetrics
   NodeSecurity& security = context_.security;
   const metadata::AccessPtr access = view.version() == 0 ? context_.access_at_start.stored : view.access();
   metrics.open_to_all = !context_.config.require_login && metadata::is_open_to_all(access);
-  metrics.has_users = access && !access->users.empty();
+  metrics.has_users = metadata::has_users(access);
   risks_.refresh(access, loop_.now());
   metrics.unsafe_settings = risks_.unsafe_settings();
   metrics.quarantine_bytes = risks_.quarantine_bytes();

@@ -57,7 +57,7 @@ void NodeSecurity::start_providers(io::Disk& disk) {
 
 void NodeSecurity::warn_of_access(const metadata::AccessPtr& access, const std::string& client_address,
                                   const std::vector<KafkaListener>& kafka_listeners) {
-  const bool has_users = access && !access->users.empty();
+  const bool has_users = metadata::has_users(access);
   if (access_checked_ || (first_user_ && !has_users)) return;
   access_checked_ = true;
   if (config_.require_login && !has_users && config_.tls_client_ca.empty()) {

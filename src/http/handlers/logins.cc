@@ -51,7 +51,7 @@ Handled get_login(Exchange& exchange) {
        {"logged_in", exchange.caller->logged_in()},
        {"by_oauth", exchange.caller->token != nullptr},
        {"needs_login", authorizer.needs_authentication(*exchange.caller)},
-       {"has_users", authorizer.access() && !authorizer.access()->users.empty()},
+       {"has_users", metadata::has_users(authorizer.access())},
        {"full_api", check_full_api(exchange.request, exchange.context.port, exchange.open_to_all()).has_value()},
        {"may_describe_cluster", may(Operation::kDescribe)},
        {"may_alter_cluster", may(Operation::kAlter)},

@@ -92,6 +92,9 @@ class Access {
 };
 using AccessPtr = std::shared_ptr<const Access>;
 
+/// `access` may be null.
+inline bool has_users(const AccessPtr& access) { return access && !access->users.empty(); }
+
 /// An unauthenticated client may do something, from any address. `access` may be null.
 bool is_open_to_all(const AccessPtr& access);
 

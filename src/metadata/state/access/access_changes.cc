@@ -59,7 +59,7 @@ Status check_bounds(const Access& access) {
 
 Result<AccessPtr> set_user(const AccessPtr& before, const SetUser& command, bool in_use) {
   const bool known = before && before->users.contains(command.name());
-  if (command.must() == SetUser::BE_FIRST && before && !before->users.empty()) return before;
+  if (command.must() == SetUser::BE_FIRST && has_users(before)) return before;
   if (command.must() == SetUser::BE_NEW && known) return fail(ErrorCode::kExists, "user " + command.name());
   if (command.must() == SetUser::BE_KNOWN && !known) return fail(ErrorCode::kNotFound, "no user " + command.name());
   if (command.name().empty() || command.name().size() > limits::kMaxTopicNameBytes || command.name() == kAny ||
