@@ -111,6 +111,11 @@ Status check_new_acl(const metadata::Acl& acl) {
   return {};
 }
 
+Result<metadata::Acl> checked_new_acl(Result<metadata::Acl> decoded) {
+  if (decoded) WALRUS_TRY(check_new_acl(*decoded));
+  return decoded;
+}
+
 std::string describe(AclChange change, const metadata::Acl& acl) {
   return fmt::format("{} {}{} {} {} {}{} from {}", change == AclChange::kGrant ? "grant" : "revoke",
                      acl.deny ? "deny " : "", acl.user, access::word_for(acl.operation), access::word_for(acl.resource),

@@ -26,6 +26,8 @@ std::vector<metadata::Acl> acls_of(const metadata::View& view);
 /// kInvalidArgument for an ACL that would match more than intended, or nothing. Existing ones stay valid, and can be
 /// revoked.
 Status check_new_acl(const metadata::Acl& acl);
+/// Passes a decoded ACL on, if check_new_acl() accepts it.
+Result<metadata::Acl> checked_new_acl(Result<metadata::Acl> decoded);
 
 enum class AclChange : bool { kGrant, kRevoke };
 /// "grant alice read topic logs from *"

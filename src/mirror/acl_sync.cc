@@ -29,23 +29,16 @@ struct AclDifference {
 
 constexpr auto kSecurityDisabled = static_cast<kafka::KafkaError>(54);
 
-/// kInvalidArgument for an ACL that this cluster cannot have.
-Result<Acl> checked_acl(const kafka::CreateAclsRequest::Acl& told) {
-  WALRUS_ASSIGN(Acl acl, kafka::acl_of(told));
-  WALRUS_TRY(admin::check_new_acl(acl));
-  return acl;
-}
-
 /// A DENY for a network, or for a host that is no address, is widened to all hosts, so that it lets nobody in.
 std::optional<Acl> acl_here(kafka::CreateAclsRequest::Acl told, Notices& notices) {
-  auto acl = checked_acl(told);
+  auto acl = admin::checked_new_acl(kafka::acl_of(told));
   if (acl) return *std::move(acl);
   const bool denies = told.permission == kafka::Permission::kDeny;
   const std::string what =
       fmt::format("{} for {} from {} on {} (operation {}, resource type {})", denies ? "a DENY" : "an ALLOW",
                   told.principal, told.host, told.name, told.operation, told.resource);
   told.host = metadata::kAny;
-  if (auto widened = checked_acl(told); widened && denies) {
+  if (auto widened = admin::checked_new_acl(kafka::acl_of(told)); widened && denies) {
     notices.add_warning(what + " applies to all hosts here, since an ACL can name only one address");
     return *std::move(widened);
   }

@@ -90,13 +90,6 @@ io::Flow<> change_acls(const Context& context, const Caller& caller, admin::AclC
   }
 }
 
-/// kInvalidArgument for an ACL that this cluster cannot have.
-Result<Acl> new_acl_of(const CreateAclsRequest::Acl& acl_request) {
-  WALRUS_ASSIGN(Acl acl, acl_of(acl_request));
-  WALRUS_TRY(admin::check_new_acl(acl));
-  return acl;
-}
-
 }  // namespace
 
 void handle_describe_acls(const Context& context, const Caller& caller, const DescribeAclsRequest& request,
@@ -125,7 +118,7 @@ io::Flow<> handle_create_acls(const Context& context, const Caller& caller, cons
   RequestedAcls requested;
   const auto check = [&](std::size_t i) {
     CreateAclsResponse::Result& result = response.results.emplace_back();
-    auto acl = new_acl_of(request.acls[i]);
+    auto acl = admin::checked_new_acl(acl_of(request.acls[i]));
     const std::string change = acl ? admin::describe(admin::AclChange::kGrant, *acl) : "grant";
     if (!authorize_first(admin_call(context, caller, change), access::Action::kAlterCluster, {}, result)) return;
     if (!acl) return refuse(result, KafkaError::kInvalidRequest, acl.error().message());
