@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include "admin/mirrors.h"
 #include "base/limits.h"
 #include "mirror/message_set.h"
 #include "storage/checked_batch.h"
@@ -35,6 +36,10 @@ std::vector<ConvertedBatch> gap_batches(Offset first, Offset end, std::int32_t s
     storage::store_batch_header(batches.back().bytes, header);
   }
   return batches;
+}
+
+bool may_have_cleaned_tail(std::string_view source_cluster, bool is_compacted) {
+  return is_compacted && !admin::is_walrus_cluster(source_cluster);
 }
 
 BatchConverter::BatchConverter(const kafka::FetchResponse::Partition& fetched, Offset next, bool may_skip)

@@ -31,6 +31,10 @@ struct ConvertedBatch {
 /// Empty batches that cover the offsets from `first` up to `end`. REQUIRES: at most limits::kMaxSourceGap offsets.
 std::vector<ConvertedBatch> gap_batches(Offset first, Offset end, std::int32_t source_epoch, bool is_skipped = false);
 
+/// Whether offsets at the end of the source's partition may have no batch. Kafka's cleaner may remove the last batches
+/// of a log (KAFKA-17076). Walrus covers every offset with a batch.
+bool may_have_cleaned_tail(std::string_view source_cluster, bool is_compacted);
+
 class BatchConverter {
  public:
   /// The most leader epochs that one converter handles; the rest of the response is fetched again.

@@ -4,7 +4,6 @@
 #include <memory>
 #include <utility>
 
-#include "admin/mirrors.h"
 #include "mirror/last_records.h"
 
 namespace walrus::mirror {
@@ -219,10 +218,9 @@ io::Flow<> Fetcher::convert(Part& part, const Round& round) {
   }
   const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(copy.id);
   if (!part.is_current() || !partition) co_return;
-  // Kafka's cleaner may remove the last batches of a log (KAFKA-17076). Walrus covers every offset with a batch.
   const bool withholds =
       round.bytes == 0 && !round.is_throttled && offset_of(fetched.last_stable_offset) > *copy.next();
-  if (withholds && partition->topic->options.compacted && !admin::is_walrus_cluster(config_.source_cluster()) &&
+  if (withholds && may_have_cleaned_tail(config_.source_cluster(), partition->topic->options.compacted) &&
       copy.on_nothing_sent()) {
     converter.cover_cleaned_tail();
   }

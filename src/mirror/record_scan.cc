@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "admin/mirrors.h"
 #include "io/rate_limit.h"
 #include "metadata/state/uuid_bytes.h"
+#include "mirror/batch_converter.h"
 #include "mirror/pacer.h"
 #include "mirror/record_reads.h"
 
@@ -125,7 +125,7 @@ class RecordScan {
     WALRUS_CO_ASSIGN(Digests digests, co_await digests_at_source(context_.loop, fetched, next_, enough));
     digests.is_compacted |= partition_->topic->options.compacted;
     if (digests.end > next_) co_return digests;
-    const bool has_cleaned_tail = digests.is_compacted && !admin::is_walrus_cluster(source_.cluster_id());
+    const bool has_cleaned_tail = may_have_cleaned_tail(source_.cluster_id(), digests.is_compacted);
     if (has_cleaned_tail && offset_of(fetched.last_stable_offset) >= enough) {
       co_return Digests{.end = enough, .is_compacted = true};
     }
