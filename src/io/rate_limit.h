@@ -1,10 +1,10 @@
 // Limits the total bytes per second of all who share it. Pure: time is passed as an argument. One thread.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
+#include "io/leaky_bucket.h"
 #include "io/loop.h"
 
 namespace walrus::io {
@@ -17,15 +17,12 @@ class RateLimit {
   /// Accounts for `bytes` that were transferred. Returns how long to wait before the next transfer.
   Duration charge(std::size_t bytes, TimePoint now) {
     if (bytes_per_second_ == 0) return Duration(0);
-    constexpr std::uint64_t kNanoseconds = 1'000'000'000;
-    const auto cost = static_cast<std::int64_t>(bytes * kNanoseconds / bytes_per_second_);
-    free_at_ = std::max(free_at_, now) + Duration(cost);
-    return free_at_ - now;
+    return bucket_.add(static_cast<double>(bytes), bytes_per_second_, now);
   }
 
  private:
   std::uint64_t bytes_per_second_;
-  TimePoint free_at_{};
+  LeakyBucket bucket_;
 };
 
 }  // namespace walrus::io

@@ -96,8 +96,7 @@ io::Flow<> Copier::find_leaders() {
 io::Duration Copier::throttle(std::size_t bytes) {
   const metadata::MirrorPtr mirror = metadata::find_mirror(*context_.metadata.view(), name_);
   if (!mirror || copies_.empty()) return {};
-  constexpr std::size_t kMaxCharge = std::size_t{1} << 33;  // RateLimit counts nanoseconds in 64 bits
-  return rate_.charge(std::min(bytes * mirror->partitions.size() / copies_.size(), kMaxCharge), context_.loop.now());
+  return rate_.charge(bytes * mirror->partitions.size() / copies_.size(), context_.loop.now());
 }
 
 }  // namespace walrus::mirror

@@ -13,6 +13,7 @@
 #include <map>
 #include <mutex>
 
+#include "io/leaky_bucket.h"
 #include "io/loop.h"
 
 namespace walrus::net {
@@ -46,7 +47,7 @@ class QuotaUsage {
 
  private:
   struct Account {
-    io::TimePoint empty_at = {};
+    io::LeakyBucket bucket = {};
     std::uint64_t rate = 0;
   };
   Account& account_of(Key key, std::uint64_t rate, io::TimePoint now);

@@ -1,8 +1,6 @@
 // Enforces each user's quota (bytes per second) on this node, over all the user's connections.
 #pragma once
 
-#include <algorithm>
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -10,6 +8,7 @@
 #include <mutex>
 #include <string>
 
+#include "io/leaky_bucket.h"
 #include "io/loop.h"
 
 namespace walrus::net {
@@ -19,27 +18,18 @@ class UserRate {
  public:
   /// Records that `bytes` were transferred. Returns how long to wait before the next transfer.
   io::Duration charge(std::size_t bytes, std::uint64_t bytes_per_second, io::TimePoint now) {
-    const std::int64_t cost = nanoseconds_for(bytes, bytes_per_second);
-    const std::int64_t since = now.time_since_epoch().count();
-    std::int64_t before = free_at_.load(std::memory_order_relaxed);
-    std::int64_t after = 0;
-    do {
-      after = std::max(before, since) + cost;
-    } while (!free_at_.compare_exchange_weak(before, after, std::memory_order_relaxed));
-    return io::Duration(after - since);
+    const std::lock_guard lock(mutex_);
+    return bucket_.add(static_cast<double>(bytes), bytes_per_second, now);
   }
   /// What charge() would return.
   io::Duration wait_after(std::size_t bytes, std::uint64_t bytes_per_second, io::TimePoint now) const {
-    const std::int64_t owed = free_at_.load(std::memory_order_relaxed) - now.time_since_epoch().count();
-    return io::Duration(std::max<std::int64_t>(owed, 0) + nanoseconds_for(bytes, bytes_per_second));
+    const std::lock_guard lock(mutex_);
+    return io::LeakyBucket(bucket_).add(static_cast<double>(bytes), bytes_per_second, now);
   }
 
  private:
-  static std::int64_t nanoseconds_for(std::size_t bytes, std::uint64_t bytes_per_second) {
-    return static_cast<std::int64_t>(bytes * 1e9 / static_cast<double>(bytes_per_second));
-  }
-
-  std::atomic<std::int64_t> free_at_ = 0;
+  mutable std::mutex mutex_;
+  io::LeakyBucket bucket_;
 };
 
 /// Finds the rate of a user; a rate lives as long as one of the user's connections refers to it. Any thread.
