@@ -140,6 +140,7 @@ class Disconnect(ApiCase):
         self.disconnect_at_each_moment(self.api.node.admin_port, lambda name: self.http(f"POST /v1/topics/t/groups/{name}/seek?to=latest"))
         self.api("POST /topics/t/groups/last/seek", to="latest")
         self.check_audited(until(lambda: "last" in (names := self.groups()) and names, "the list of groups is current"))
+        self.assertEqual({line["outcome"] for line in self.lines() if "/seek" in line["change"]}, {"OK"})
 
     def test_an_acl_for_the_host_applies_to_a_client_that_resets_at_once(self):
         node = self.api.node

@@ -203,12 +203,10 @@ std::optional<Offset> spelled_offset(const TopicPosition& position, std::uint32_
   return is_offset ? std::optional(Offset(position.in_each->value)) : std::nullopt;
 }
 
-Handled change_groups(Exchange& exchange, const Partitions& partitions, cursors::GroupCall call) {
-  AuditAtEnd audit(exchange.call());
-  const auto results = co_await call_groups(exchange, partitions, std::move(call));
+Handled respond_to_change(Exchange& exchange, const Partitions& partitions, cursors::GroupCall call) {
+  WALRUS_CO_ASSIGN(const GroupResults results, co_await change_groups(exchange, partitions, std::move(call)));
   PartitionOutcomes outcomes;
   for (std::size_t i = 0; i < results.size(); ++i) outcomes.add(partitions[i]->index, results[i]);
-  audit.set_outcome(outcomes.status());
   co_return outcomes.status() ? no_content() : outcomes.response(Json::object());
 }
 
@@ -259,7 +257,7 @@ Handled delete_kafka_group(Exchange& exchange) {
         admin::change_cluster(call, access::Action::kListTopics, {}, plan, admin::OnConflict::kPlanAgain)));
   }
   if (positioned.empty()) co_return no_content();
-  co_return co_await change_groups(exchange, positioned, {.verb = verbs::Forget{}});
+  co_return co_await respond_to_change(exchange, positioned, {.verb = verbs::Forget{}});
 }
 
 Handled get_group(Exchange& exchange) {
@@ -302,7 +300,7 @@ Handled configure_queue(Exchange& exchange) {
     WALRUS_CO_TRY(exchange.call().authorize(access::Action::kWriteDeadLetters, dead));
   }
   WALRUS_CO_ASSIGN(const Partitions partitions, co_await chosen_partitions(exchange));
-  co_return co_await change_groups(exchange, partitions, {.verb = verbs::ConfigureQueue{arguments}});
+  co_return co_await respond_to_change(exchange, partitions, {.verb = verbs::ConfigureQueue{arguments}});
 }
 
 Handled delete_group(Exchange& exchange) {
@@ -312,7 +310,7 @@ Handled delete_group(Exchange& exchange) {
   if (standings.error) co_return fail(*standings.error);
   if (standings.known.empty()) co_return no_such_group();
   WALRUS_CO_ASSIGN(cursors::GroupCall call, call_for(exchange, standings, verbs::Forget{}));
-  co_return co_await change_groups(exchange, partitions_of(standings.known), std::move(call));
+  co_return co_await respond_to_change(exchange, partitions_of(standings.known), std::move(call));
 }
 
 Handled seek_group(Exchange& exchange) {
@@ -352,10 +350,8 @@ Handled seek_group(Exchange& exchange) {
   }
   WALRUS_CO_ASSIGN(const std::vector<Offset> targets, co_await resolve_parameter(exchange, partitions, "to"));
   std::vector<Result<cursors::GroupResponse>> results(partitions.size());
-  std::optional<AuditAtEnd> audit;
   if (!dry_run) {
-    audit.emplace(exchange.call());
-    results = co_await call_groups(exchange, partitions, call, targets);
+    WALRUS_CO_ASSIGN(results, co_await change_groups(exchange, partitions, call, targets));
   }
   PartitionOutcomes outcomes;
   std::uint64_t again = 0;
@@ -371,7 +367,6 @@ Handled seek_group(Exchange& exchange) {
     if (asked < to) row["asked"] = asked.value();
     outcomes.add(partitions[i]->index, results[i], row);
   }
-  if (audit) audit->set_outcome(outcomes.status());
   Json json{{"again", again}, {"skipped", skipped}};
   if (standings.known.empty()) json["creates"] = true;
   if (dry_run && members > 0) json["members"] = members;

@@ -34,6 +34,47 @@ Offset offset_at(const metadata::PartitionInfo& partition, const TopicPosition& 
   return position.in_each->kind == Kind::kLatest ? end : Offset(position.in_each->value);
 }
 
+/// All that the calls need, so that they can outlive their request.
+struct GroupCalls {
+  std::string group;
+  Partitions partitions;
+  cursors::GroupCall call;
+  std::vector<Offset> offsets;
+  std::shared_ptr<const cursors::Requester> requester;
+};
+
+GroupCalls group_calls_of(Exchange& exchange, const Partitions& partitions, cursors::GroupCall call,
+                          std::vector<Offset> offsets) {
+  if (!call.is<cursors::verbs::List>()) call.group = exchange.name;
+  return {exchange.name, partitions, std::move(call), std::move(offsets), exchange.channel.requester()};
+}
+
+io::Flow<GroupResults> send_group_calls(Context& context, GroupCalls calls) {
+  co_return co_await io::gather<Result<cursors::GroupResponse>>(calls.partitions.size(), [&](std::size_t i, auto done) {
+    if (!protocol::can_be_named(calls.group)) {
+      return done(fail(ErrorCode::kInvalidArgument,
+                       fmt::format("a group is named by 1 to {} bytes of UTF-8", protocol::kMaxEscapedNameBytes)));
+    }
+    broker::GroupRequest request{
+        .call = calls.call, .requester = calls.requester, .done = io::on_loop(context.loop, done)};
+    if (!calls.offsets.empty()) request.call.set_position(calls.offsets[i]);
+    const metadata::PartitionPtr& partition = calls.partitions[i];
+    context.shards.post_to_owner(partition->name,
+                                 [partition, request = std::move(request)](broker::Broker& broker) mutable {
+                                   broker.group(partition->name, std::move(request));
+                                   broker.flush();
+                                 });
+  });
+}
+
+io::Flow<Result<GroupResults>> send_and_audit(Context& context, GroupCalls calls, admin::Call audited) {
+  GroupResults results = co_await send_group_calls(context, calls);
+  PartitionOutcomes outcomes;
+  for (std::size_t i = 0; i < results.size(); ++i) outcomes.add(calls.partitions[i]->index, results[i]);
+  audited.audit(outcomes.status());
+  co_return results;
+}
+
 }  // namespace
 
 io::Flow<Result<metadata::TopicPtr>> find_topic(Exchange& exchange, std::string name) {
@@ -173,25 +214,15 @@ io::Flow<Result<std::vector<Offset>>> resolve_parameter(Exchange& exchange, cons
   co_return offsets;
 }
 
-io::Flow<std::vector<Result<cursors::GroupResponse>>> call_groups(Exchange& exchange, const Partitions& partitions,
-                                                                  cursors::GroupCall call,
-                                                                  std::vector<Offset> offsets) {
-  if (!call.is<cursors::verbs::List>()) call.group = exchange.name;
-  const auto requester = exchange.channel.requester();
-  co_return co_await io::gather<Result<cursors::GroupResponse>>(partitions.size(), [&](std::size_t i, auto done) {
-    if (!protocol::can_be_named(exchange.name)) {
-      return done(fail(ErrorCode::kInvalidArgument,
-                       fmt::format("a group is named by 1 to {} bytes of UTF-8", protocol::kMaxEscapedNameBytes)));
-    }
-    broker::GroupRequest request{
-        .call = call, .requester = requester, .done = io::on_loop(exchange.context.loop, done)};
-    if (!offsets.empty()) request.call.set_position(offsets[i]);
-    exchange.context.shards.post_to_owner(
-        partitions[i]->name, [partition = partitions[i], request = std::move(request)](broker::Broker& broker) mutable {
-          broker.group(partition->name, std::move(request));
-          broker.flush();
-        });
-  });
+io::Flow<GroupResults> call_groups(Exchange& exchange, const Partitions& partitions, cursors::GroupCall call,
+                                   std::vector<Offset> offsets) {
+  return send_group_calls(exchange.context, group_calls_of(exchange, partitions, std::move(call), std::move(offsets)));
+}
+
+io::Flow<Result<GroupResults>> change_groups(Exchange& exchange, const Partitions& partitions, cursors::GroupCall call,
+                                             std::vector<Offset> offsets) {
+  GroupCalls calls = group_calls_of(exchange, partitions, std::move(call), std::move(offsets));
+  co_return co_await exchange.context.changes.run(send_and_audit(exchange.context, std::move(calls), exchange.call()));
 }
 
 Result<Response> PartitionOutcomes::response(Json body) const {

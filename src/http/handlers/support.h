@@ -42,10 +42,13 @@ Error unanswered_by(const metadata::View& view, const metadata::PartitionInfo& p
 io::Flow<Result<std::vector<Offset>>> resolve_parameter(Exchange& exchange, const Partitions& partitions,
                                                         std::string name);
 
+using GroupResults = std::vector<Result<cursors::GroupResponse>>;
 /// Sends `call` to the path's group in each partition. `offsets`, if given, has a Seek's offset for each partition.
-io::Flow<std::vector<Result<cursors::GroupResponse>>> call_groups(Exchange& exchange, const Partitions& partitions,
-                                                                  cursors::GroupCall call,
-                                                                  std::vector<Offset> offsets = {});
+io::Flow<GroupResults> call_groups(Exchange& exchange, const Partitions& partitions, cursors::GroupCall call,
+                                   std::vector<Offset> offsets = {});
+/// As call_groups(), for a change: it goes on to its audit line when the client disconnects.
+io::Flow<Result<GroupResults>> change_groups(Exchange& exchange, const Partitions& partitions, cursors::GroupCall call,
+                                             std::vector<Offset> offsets = {});
 
 template <class T>
 Result<std::vector<T>> all_or_first_error(std::vector<Result<T>> results) {
