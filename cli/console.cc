@@ -114,8 +114,8 @@ std::string explain(const client::Error& error, RequestKind kind, std::string_vi
     case client::ErrorKind::kCannotConnect:
       if (error.text.contains("wrong port")) return text;
       return text +
-             " Is walrusd running there, with this as its client port? In a clone of the source, ./dev run starts a "
-             "cluster.";
+             " Is walrusd running there, with this as its client port? Without --client-port that is 8080: give "
+             "--addr 127.0.0.1:8080. In a clone of the source, ./dev run starts a cluster.";
     case client::ErrorKind::kNotSent:
       return text + " Nothing was carried out; try again.";
     case client::ErrorKind::kOutcomeUnknown:

@@ -118,7 +118,8 @@ TEST_F(OneOff, NoServerIsSaidWithTheAddressTheReasonAndTheRemedy) {
   EXPECT_EQ(outcome.status, 3);
   EXPECT_EQ(outcome.out, "");
   EXPECT_EQ(outcome.err, "walrus-cli: cannot connect to " + address +
-                             ": Connection refused. Is walrusd running there, with this as its client port? In a clone "
+                             ": Connection refused. Is walrusd running there, with this as its client port? Without "
+                             "--client-port that is 8080: give --addr 127.0.0.1:8080. In a clone "
                              "of the source, ./dev run starts a cluster.\n");
 }
 
