@@ -67,6 +67,15 @@ class KafkaGroups : public testing::Test {
   PartitionId logs_;
 };
 
+TEST_F(KafkaGroups, HaveNoLagOfDeletedRecords) {
+  metadata::Command trim;
+  trim.mutable_trim_topic()->set_topic_id(logs_.value());
+  trim.mutable_trim_topic()->set_before(13);
+  trim.mutable_trim_topic()->set_exact(true);
+  ASSERT_TRUE(state_.apply(trim).status);
+  EXPECT_EQ(rows().at(0).at("lag"), 2);
+}
+
 TEST_F(KafkaGroups, AreListedWithTheirMembers) {
   set_members(1, 4);
   EXPECT_EQ(rows().dump(), R"([{"group":"billing","offset":10,"committed":10,"end":15,"lag":5,)"
