@@ -36,6 +36,18 @@ function(walrus_command_test name)
   walrus_register_test("${ARG_NEEDS}" ${name} "")
 endfunction()
 
+# Declares each NAME_test.py of the current folder as FOLDER.NAME_test. They run with Debian's Python, which has kafka-python.
+function(walrus_python_tests)
+  get_filename_component(folder ${CMAKE_CURRENT_SOURCE_DIR} NAME)
+  file(GLOB scripts CONFIGURE_DEPENDS *_test.py)
+  foreach(script ${scripts})
+    get_filename_component(name ${script} NAME_WE)
+    walrus_command_test(${folder}.${name} COMMAND /usr/bin/python3 -B -m unittest --verbose ${name} NEEDS walrusd walrus-cli
+      PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} TIMEOUT 600 COST 10 LABELS process ENVIRONMENT
+      "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness:${PROJECT_SOURCE_DIR}/tests/differential;WALRUSD=$<TARGET_FILE:walrusd>;WALRUS_CLI=$<TARGET_FILE:walrus-cli>")
+  endforeach()
+endfunction()
+
 # What walrus_test() and walrus_process_test() share. A macro, so that they get its variables.
 macro(walrus_gtest_program name default_timeout label)
   cmake_parse_arguments(ARG "" "TIMEOUT;PROCESSORS" "SOURCES;LIBS;LABELS" ${ARGN})

@@ -211,7 +211,7 @@ class TestTargets(unittest.TestCase):
     def test_only_what_a_test_needs_is_built(self):
         self.assertEqual(self.targets("^PartitionReaderTest"), ["broker_test"])
         self.assertEqual(self.targets(r"^shards2\.Roll\."), ["cluster_test"])
-        self.assertEqual(self.targets("wire.costs"), ["walrus-cli", "walrusd"])
+        self.assertEqual(self.targets("kafka_api.costs"), ["walrus-cli", "walrusd"])
         self.assertEqual(self.targets("^spec_models$"), [])
 
     def test_a_parameterized_test_is_found_by_its_whole_name_or_its_parameter(self):

@@ -1,4 +1,4 @@
-// Downloads are tested with a server, in tests/wire/decoding_test.py.
+// Downloads are tested with a server, in tests/cli/decoding_test.py.
 #include "schema_registry/registry.h"
 
 #include <gmock/gmock.h>

@@ -29,7 +29,8 @@ class StateFiles(NodeCase):
         self.stop()
         names = re.findall(r"`([^`]+)`", MANUAL.read_text(encoding="utf-8").partition("## State files")[2])
         known = "|".join(re.sub(r"<[-\w]+>", r"\\w+", re.escape(name).replace(r"\-", "-")) for name in names)
-        found = {str(path.relative_to(self.folder)) for top in ("node_1", "wal") for path in (self.folder / top).rglob("*") if path.is_file()}
+        paths = [*self.folder.glob("node_1/**/*"), *self.folder.glob("wal/**/*")]
+        found = {str(path.relative_to(self.folder)) for path in paths if path.is_file()}
         found = {re.sub(r"^wal/node_1/(shard_\d+)", r"\1/wal", name).removeprefix("node_1/") for name in found}
         self.assertIn("shard_1/wal/checkpoint", found)
         unknown = [name for name in found if not re.fullmatch(rf"{known}|.*\.(log|idx|wal)|raft/(log-|.*snapshot).*", name)]

@@ -138,7 +138,7 @@ class WalDir(NodeCase):
         (self.folder / "link").symlink_to("nowhere")
         for place, words in ("file/wal", "file is not a directory"), ("link", "link is not a directory"), ("/proc/wal", "takes no files"):
             self.assertIn(words, self.refusal("--check-config", "--wal-dir", self.folder / place).stderr)
-        subprocess.run([WALRUSD, "--check-config", "--data-dir", self.folder, "--wal-dir", self.wal / "new"], check=True, capture_output=True)
+        subprocess.check_output([WALRUSD, "--check-config", "--data-dir", self.folder, "--wal-dir", self.wal / "new"])
         self.assertFalse(self.wal.exists())
 
     def lose_volume(self):

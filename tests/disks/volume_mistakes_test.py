@@ -52,13 +52,15 @@ class VolumeMistakes(NodeCase):
 
     def test_readers_stop_before_a_lost_first_segment(self):
         def begins_on_node_3(topic):
-            self.client.ask(f"REGISTER {topic} replicas=1 segment_entries=2")
             for value in range(3):
                 self.client.ask(f"PUT {topic} {value}")
             first, second = json.loads(self.client.ask(f"STATE {topic}"))["segments"][:2]
             return (first["replicas"], second["replicas"] != [3]) == ([3], True)
 
-        topic = next(filter(begins_on_node_3, (f"t{number}" for number in range(30))))
+        topics = [f"t{number}" for number in range(9)]
+        for topic in topics:
+            self.client.ask(f"REGISTER {topic} replicas=1 segment_entries=2")
+        topic = next(filter(begins_on_node_3, topics))
         self.client.ask(f"COMMIT {topic} readers 1")
         self.kill(self.nodes[2])
         until(lambda: self.try_cli(self.nodes[0], "node", "remove", "3", "--lose-data").returncode == 0, "the node is removed")

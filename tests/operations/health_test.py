@@ -37,7 +37,8 @@ class Health(NodeCase):
             (credentials / name).write_text(text)
         node = self.start("--mirror-credentials-dir", credentials)
         status = self.cli(node, "status", "--wait", "60")
-        self.assertEqual((status.count("have no bootstrap.servers"), "credentials loose" in status, "quarantine" in status), (1, True, False))
+        self.assertIn("credentials loose have no bootstrap.servers", status)
+        self.assertNotRegex(status, "credentials (bound|plain)|quarantine")
         (self.folder / "node_1/quarantine").mkdir(exist_ok=True)
         with open(self.folder / "node_1/quarantine/sparse.log", "wb") as sparse:
             sparse.truncate(11 << 30)

@@ -1,0 +1,2 @@
+# walrus-cli against real nodes.
+walrus_python_tests()

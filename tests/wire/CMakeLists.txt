@@ -1,8 +1,0 @@
-# Real nodes, and what a client library would not send or an operator may get wrong. With Debian's Python, which has kafka-python.
-file(GLOB scripts CONFIGURE_DEPENDS *_test.py)
-foreach(script ${scripts})
-  get_filename_component(name ${script} NAME_WE)
-  walrus_command_test(wire.${name} COMMAND /usr/bin/python3 -B -m unittest --verbose ${name} NEEDS walrusd walrus-cli
-    PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} TIMEOUT 600 COST 10 LABELS process ENVIRONMENT
-    "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness:${PROJECT_SOURCE_DIR}/tests/differential;WALRUSD=$<TARGET_FILE:walrusd>;WALRUS_CLI=$<TARGET_FILE:walrus-cli>")
-endforeach()
