@@ -9,7 +9,7 @@ import org.apache.kafka.common.*;
 import org.apache.kafka.common.serialization.*;
 
 /**
- * The Java side of tools/dev/bench_failover.py. With the arguments BOOTSTRAP NAME RATE it is a writer like failover_writer.py.
+ * The Java side of bench/scripts/bench_failover.py. With the arguments BOOTSTRAP NAME RATE it is a writer like failover_writer.py.
  * With BOOTSTRAP alone it answers each command on stdin with a line of JSON.
  */
 public class Failover {

@@ -1,4 +1,4 @@
-// Load from Kafka's Java client with its default settings, for tools/dev/bench_kafka_cluster.py. Reads one command a line, and
+// Load from Kafka's Java client with its default settings, for bench/scripts/bench_kafka_cluster.py. Reads one command a line, and
 // prints a line of JSON for each. One JVM serves a whole run, so that the client is compiled when the measurements begin.
 import java.io.*;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-"""A writer of tools/dev/bench_failover.py, with librdkafka: BOOTSTRAP NAME RATE [SETTING=VALUE…].
+"""A writer of bench/scripts/bench_failover.py, with librdkafka: BOOTSTRAP NAME RATE [SETTING=VALUE…].
 
 Sends RATE records a second, with the keys NAME/NUMBER, until stdin ends. Prints a line for each delivery report: the record's
 number, when it was due and when it was reported in milliseconds, and 1 if it was delivered or else 0.

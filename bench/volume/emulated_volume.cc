@@ -1,5 +1,5 @@
 // emulated-volume FILE [BYTES_PER_SECOND]: covers FILE with a sparse file in memory that has the limits of Amazon's
-// default volume, gp3, or another bandwidth. tools/dev/bench_volume.py puts a loop device and a file system on it.
+// default volume, gp3, or another bandwidth. tools/dev/launch/volume.py puts a loop device and a file system on it.
 //
 // Reads and writes share the limits, and are served in order. SIGUSR1 lifts the limits, so that data can be prepared
 // quickly, and SIGUSR2 restores them. The program ends when FILE is unmounted.

@@ -18,11 +18,11 @@ import cases_share_groups
 import cases_topics
 import cases_transactions
 import recording
-from bench_servers import Trouble
 from case import Case
 from codec import read_schemas
 from compare import Meant, report
 from connection import Connection
+from launch.servers import Trouble
 from play import Play
 from servers import Kafka, Walrus
 

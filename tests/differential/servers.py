@@ -8,8 +8,8 @@ import threading
 import time
 
 import apache_kafka
-from bench_servers import Server, free_ports
 from connection import PASSWORD
+from launch.servers import Server, free_ports, walrusd_command
 
 TRANSACTIONAL_ID_NOT_FOUND = 105
 KAFKA_SETTINGS = """listener.security.protocol.map=CLIENTS:SASL_PLAINTEXT,NODES:PLAINTEXT,CONTROLLER:PLAINTEXT
@@ -81,9 +81,9 @@ class Walrus(Server):
         pathlib.Path(self.folder, "admin").write_text(f"admin:{PASSWORD}")
 
     def command(self):
-        return ["setpriv", "--pdeathsig", "KILL", self.walrusd, "--client-port", "0", "--raft-port", "0", "--shards", "1",
-                "--kafka-listeners", f"SASL_PLAINTEXT://127.0.0.1:{self.port}", "--admin-user-file", "admin",
-                "--replication-factor", "1", "--default-retention-ms", "604800000"]
+        flags = ["--shards", "1", "--kafka-listeners", f"SASL_PLAINTEXT://127.0.0.1:{self.port}", "--admin-user-file", "admin",
+                 "--replication-factor", "1", "--default-retention-ms", "604800000"]
+        return ["setpriv", "--pdeathsig", "KILL", *walrusd_command(self.walrusd, "data", 0, 0, *flags)]
 
     def answers(self):
         return "Kafka clients can connect" in pathlib.Path(self.folder, "output").read_text(errors="replace")

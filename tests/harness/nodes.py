@@ -1,26 +1,18 @@
 """Real nodes of any version of walrusd, and a client of the text protocol."""
 
+import functools
 import json
+import pathlib
 import socket
 import struct
 import subprocess
-import time
+import sys
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tools/dev"))
+from launch import servers  # noqa: E402
 
-def hold_port():
-    """The kernel gives the port to nobody else, but a server can listen on it by its number."""
-    held = socket.socket()
-    held.bind(("127.0.0.1", 0))
-    held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    return held
-
-
-def until(condition, what):
-    deadline = time.monotonic() + 90
-    while not (found := condition()):
-        assert time.monotonic() < deadline, f"in vain: {what}"
-        time.sleep(0.02)
-    return found
+Trouble, hold_port = servers.Trouble, servers.hold_port
+until = functools.partial(servers.until, seconds=90)
 
 
 class Node:
@@ -33,9 +25,9 @@ class Node:
         join = [] if first is self else ["--join", f"127.0.0.1:{first.raft_port}"]
         shards = [] if "--shards" in flags else ["--shards", "2"]
         checks = [] if "--monitor-check-ms" in flags else ["--monitor-check-ms", "500"]
-        self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", program, "--node-id", str(self.number),
-                                         "--data-dir", self.folder, "--client-port", str(self.port), "--raft-port", str(self.raft_port),
-                                         *checks, *shards, *join, *flags], stderr=errors)
+        command = servers.walrusd_command(program, self.folder, self.port, self.raft_port, "--node-id", str(self.number),
+                                          *checks, *shards, *join, *flags)
+        self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], stderr=errors)
 
     def metrics(self):
         reply = Client([self]).once("METRICS")

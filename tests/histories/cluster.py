@@ -11,9 +11,9 @@ from types import SimpleNamespace
 from typing import Any
 
 import recording
-from bench_servers import Trouble
 from connection import Connection
 from history import EVENTS, PARTITIONS, Partition
+from launch.servers import Trouble
 from nodes import Client, until
 
 # A segment is evicted without a wait of ten minutes once its partition has 64 later ones. So `events` rolls fast at first.

@@ -23,10 +23,10 @@ from dataclasses import dataclass
 import checks
 import ecosystem
 import progress
-from bench_servers import Trouble
 from cluster import Cluster
 from deadlocks import DeadlockWatch
 from history import COPIES, EVENTS, FINAL_READERS, ROLES, RUNNER, TABLE, History, Partition
+from launch.servers import Trouble
 
 Check = Callable[[History], Iterator[str]]
 TIMEOUT = 180  # seconds for each step on a healthy cluster

@@ -15,9 +15,9 @@ from collections.abc import Callable
 from types import SimpleNamespace
 
 import ecosystem
-from bench_servers import Trouble
 from cases import CASES, SAMPLE
 from clusters import Cluster, Kafka, Walrus, fetch_kafka
+from launch.servers import Trouble
 from ledger import KINDS, Ledger
 from network import Network, leave_machine_network
 

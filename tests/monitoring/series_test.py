@@ -9,7 +9,7 @@ from kafka.protocol.commit import OffsetCommitRequest
 from kafka.record.default_records import DefaultRecordBatchBuilder
 from kafka_port import LATEST, batch
 from node_case import NodeCase
-from nodes import Client, until
+from nodes import Client, Trouble, until
 from scraping import Scrape, get, needs_prometheus
 
 HOUR = 3600
@@ -32,7 +32,7 @@ class SeriesCase(NodeCase):
             return seen[0].values(name, **labels) and seen[0].sum(name, **labels) == wanted
         try:
             until(holds, name)
-        except AssertionError:
+        except Trouble:
             self.fail(f"{name} {labels} is not {wanted}: {seen and seen[0].values(name, **labels)}")
         return seen[0]
 

@@ -13,11 +13,12 @@ import time
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from bench_servers import Panel, Series, Trouble, draw
-from bench_volume import Volume, emulated_volume
 from clusters import KAFKA_PORT, Cluster, Kafka, Walrus, fetch_kafka
 from connection import Connection
 from kafka_port import batch
+from launch.servers import Trouble
+from launch.volume import Volume, emulated_volume
+from measuring import Panel, Series, draw
 from network import Network, address_of, leave_machine_network, run
 from nodes import until
 from limits import VOLUME_BYTES_PER_SECOND, limited_links, limited_processors

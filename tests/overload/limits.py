@@ -3,8 +3,8 @@ import contextlib
 import os
 from collections.abc import Iterator
 
-from bench_servers import own_cgroup
 from clusters import Cluster
+from launch.servers import own_cgroup
 from network import run
 
 VOLUME_BYTES_PER_SECOND = 20_000_000

@@ -34,7 +34,7 @@ class Bench(unittest.TestCase):
     def test_package_changes_the_preset_of_the_server_alone(self):
         for flag, preset in ("", "release"), ("--package", "package"):
             done = shell('source tools/dev/bench.sh; build() { echo "$*"; }; program() { echo "$1/$2"; }; BUILD_ROOT=build; '
-                         f'./tools/dev/bench_year.py() {{ echo "$*"; }}; dev_bench {flag} year')
+                         f'./bench/scripts/bench_year.py() {{ echo "$*"; }}; dev_bench {flag} year')
             self.assertEqual(done.stdout.splitlines(), [f"{preset} walrusd", "release walrus-bench",
                                                         f"--directory build --programs {preset}/walrusd release/walrus-bench"])
 

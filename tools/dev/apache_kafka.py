@@ -14,7 +14,7 @@ import sys
 import time
 import uuid
 
-from bench_servers import Server, Trouble, free_ports
+from launch.servers import Server, Trouble, free_ports
 
 VERSION = "4.4.0"  # runs on Java 17
 # The broker brings no logger of its own: slf4j-simple writes its warnings to standard error.

@@ -80,7 +80,7 @@ bench_budget() {
 
 bench_cluster() {
   bench_build walrusd walrus-cli walrus-bench
-  "$ROOT/tools/dev/bench_cluster.py" "$@" --directory "$BUILD_ROOT" \
+  PYTHONPATH=$ROOT/tools/dev "$ROOT/bench/scripts/bench_cluster.py" "$@" --directory "$BUILD_ROOT" \
     --programs "$(bench_program walrusd)" "$(bench_program walrus-cli)" "$(bench_program walrus-bench)"
 }
 
@@ -92,7 +92,7 @@ run_on_network() {
   for each in "${programs[@]}"; do
     if [ "$1" = dev ]; then paths+=("$(program dev "$each")"); else paths+=("$(bench_program "$each")"); fi
   done
-  PYTHONPATH="$ROOT/tools/dev:$ROOT/tests/links:$ROOT/tests/harness:$ROOT/tests/differential:$ROOT/tests/overload" \
+  PYTHONPATH="$ROOT/tools/dev:$ROOT/bench/scripts:$ROOT/tests/links:$ROOT/tests/harness:$ROOT/tests/differential:$ROOT/tests/overload" \
     /usr/bin/python3 -B "$ROOT/tests/$2" "${@:3}" --directory "$BUILD_ROOT" --programs "${paths[@]}"
 }
 bench_overload() { run_on_network release overload/benchmark.py "$@"; }
@@ -111,7 +111,7 @@ bench_script() {
   esac
   bench_build "${programs[@]}"
   for each in "${programs[@]}"; do paths+=("$(bench_program "$each")"); done
-  "$ROOT/tools/dev/bench_$name.py" "$@" --directory "$BUILD_ROOT" --programs "${paths[@]}"
+  PYTHONPATH=$ROOT/tools/dev "$ROOT/bench/scripts/bench_$name.py" "$@" --directory "$BUILD_ROOT" --programs "${paths[@]}"
 }
 
 dev_bench() {

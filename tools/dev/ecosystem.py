@@ -19,8 +19,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 import apache_kafka
-from bench_servers import Trouble
 from ecosystem_clusters import Cluster, KafkaNode, Settings, WalrusCluster, running
+from launch.servers import Trouble
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SOURCES = ROOT / "tests" / "ecosystem"

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 import apache_kafka
-from bench_servers import Server, Trouble, Walrus, ask, free_ports
+from launch.servers import Server, Trouble, Walrus, ask, free_ports
 
 # Without an authorizer Kafka refuses kafka-acls. Clients without a login keep all rights, as on Walrus.
 KEEPS_ACLS = """authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer

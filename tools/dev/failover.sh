@@ -31,5 +31,5 @@ dev_failover() {
       built=(--built "$(program release walrusd)" "$(program release emulated-volume)")
     fi
   fi
-  exec "$ROOT/tools/dev/bench_failover.py" "$@" --directory "$BUILD_ROOT/ecosystem" "${built[@]}"
+  PYTHONPATH=$ROOT/tools/dev exec "$ROOT/bench/scripts/bench_failover.py" "$@" --directory "$BUILD_ROOT/ecosystem" "${built[@]}"
 }

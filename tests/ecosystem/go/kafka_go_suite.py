@@ -7,8 +7,8 @@ import subprocess
 import sys
 
 import apache_kafka
-from bench_servers import DevBroker
 from ecosystem_clusters import KEEPS_ACLS
+from launch.servers import DevBroker
 
 # The tests that fail, with their heading in docs/clients/differences.md.
 DIFFERS = {

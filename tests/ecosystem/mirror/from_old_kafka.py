@@ -6,10 +6,10 @@ import subprocess
 import sys
 import time
 
-from bench_servers import free_ports
 from checks import JAVA, PATIENCE, eventually, same
 from cluster import ON_WALRUS, read_to_end
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+from launch.servers import free_ports
 from confluent_kafka.admin import AdminClient, NewTopic
 
 WALRUS = os.environ["BOOTSTRAP"]

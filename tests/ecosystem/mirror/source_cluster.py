@@ -3,9 +3,9 @@ import contextlib
 import pathlib
 import re
 
-from bench_nodes import configure_kafka_nodes, running
-from bench_servers import free_ports
 from checks import eventually
+from launch.clusters import configure_kafka_nodes, running
+from launch.servers import free_ports
 from confluent_kafka.admin import AclBinding, AdminClient, NewTopic
 from ecosystem_clusters import KEEPS_ACLS, make_certificates
 

@@ -4,7 +4,7 @@ import os
 import pathlib
 from collections.abc import Iterator
 
-from bench_servers import own_cgroup
+from launch.servers import own_cgroup
 from nodes import until
 
 

@@ -22,12 +22,12 @@ import tempfile
 import time
 from typing import Any
 
-from bench_servers import Trouble
-from bench_volume import emulated_volume
 from cgroup import memory_group
 from clients import NODES, REQUEST_TIMEOUT, Clients, keep_trying
 from clusters import KAFKA_PORT, TEXT_PORT, Walrus
 from connection import Connection
+from launch.servers import Trouble
+from launch.volume import emulated_volume
 from load import Topic
 from loads import MIB, TOPICS, Loads
 from network import Network, address_of, leave_machine_network, run

@@ -7,7 +7,7 @@ import subprocess
 import sys
 
 import apache_kafka
-from bench_servers import Trouble
+from launch.servers import Trouble
 
 FETCHED = pathlib.Path(os.environ["BUILD"], "image-test")
 JARS = {"java": ["org.testcontainers:testcontainers-kafka:2.0.5", f"org.apache.kafka:kafka-clients:{apache_kafka.VERSION}",

@@ -16,7 +16,8 @@ import time
 from collections.abc import Callable
 from typing import NamedTuple
 
-from bench_servers import Argument, Panel, Programs, Series, Server, Trouble, Walrus, ask, busy, draw, machine, measure
+from launch.servers import Programs, Server, Trouble, Walrus, ask
+from measuring import Argument, Panel, Series, busy, draw, machine, measure
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 COLUMNS = ["x", "records_per_second", "p50_ns", "p99_ns", "bytes_per_second", "restart_ns", "fetch_per_second"]

@@ -14,8 +14,8 @@ import tempfile
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-from bench_servers import (Argument, Echo, Nats, Programs, Redis, Result, Series, Server, Trouble, Walrus, busy, draw, first_line,
-                           machine, measure)
+from launch.servers import Programs, Server, Trouble, Walrus
+from measuring import Argument, Echo, Nats, Redis, Result, Series, busy, draw, first_line, machine, measure
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 

@@ -12,7 +12,7 @@ import tempfile
 import time
 
 from apache_kafka import LIBRARIES, ApacheKafka, fetch_jars
-from bench_servers import DevBroker, Server, Trouble, free_ports
+from launch.servers import DevBroker, Server, Trouble, free_ports
 
 
 def first_record(server: Server) -> tuple[float, float]:

@@ -14,8 +14,7 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-from bench_servers import Trouble, Walrus  # noqa: E402
+from launch.servers import Trouble, Walrus
 
 WIDTH, ROW, LEAST = 1200, 17, 0.0015  # pixels, pixels, share of a box that is still drawn
 SAMPLES_PER_SECOND = 999

@@ -19,9 +19,10 @@ from collections.abc import Sequence
 from apache_kafka import LIBRARIES, VERSION, fetch_jars
 from bench_failover_clients import Clients, Writer
 from bench_kafka_volumes import FORGETTING_SECONDS, RECORD_BYTES
-from bench_nodes import WalrusNode, kafka_nodes, kafka_port, until, walrus_nodes
-from bench_servers import Server, Trouble, ask, busy, machine
-from bench_volume import emulated_volume
+from launch.clusters import WalrusNode, kafka_nodes, kafka_port, walrus_nodes
+from launch.servers import Server, Trouble, ask, until
+from launch.volume import emulated_volume
+from measuring import busy, machine
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 NODES = 3
@@ -65,7 +66,7 @@ class Trial:
 
     def fill(self) -> list[int]:
         self.say("the nodes have started")
-        until(lambda: self.admin.ask("brokers") == NODES, "all brokers are known")
+        until(lambda: bool(self.admin.ask("brokers") == NODES), "all brokers are known")
         self.admin.ask("create", self.chosen.partitions)
         self.say("filling")
         ends: list[int] = self.admin.ask("fill", self.chosen.partitions, int(self.chosen.gb * 1e9 / RECORD_BYTES))

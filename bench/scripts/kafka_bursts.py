@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple
 
-from bench_servers import Trouble
+from launch.servers import Trouble
 
 CONNECTIONS, IN_FLIGHT = 32, 16
 # Not the leader or coordinator, a topic that is not known there yet, or a moment of overload.

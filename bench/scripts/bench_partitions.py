@@ -13,8 +13,9 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from bench_nodes import WalrusNode, processor_seconds, until, walrus_nodes
-from bench_servers import Programs, Trouble, ask, draw, machine
+from launch.clusters import WalrusNode, processor_seconds, walrus_nodes
+from launch.servers import Programs, Trouble, ask, until
+from measuring import draw, machine
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TOPIC_PARTITIONS = 500

@@ -17,8 +17,9 @@ import urllib.request
 from collections.abc import Callable, Iterator, Sequence
 
 import kafka_bursts as kafka
-from bench_nodes import WalrusNode, proc_sum, processor_seconds, until
-from bench_servers import Programs, Trouble, ask, free_ports, machine
+from launch.clusters import WalrusNode, proc_sum, processor_seconds
+from launch.servers import Programs, Trouble, ask, free_ports, until
+from measuring import machine
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PARTITIONS = 20

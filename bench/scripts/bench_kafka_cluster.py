@@ -9,9 +9,10 @@ import sys
 import time
 from collections.abc import Sequence
 
-from bench_nodes import kafka_nodes, kafka_port, proc_sum, processor_seconds, walrus_nodes
 from bench_raw_reader import read_topic
-from bench_servers import Panel, Programs, Server, Trouble, draw
+from launch.clusters import kafka_nodes, kafka_port, proc_sum, processor_seconds, walrus_nodes
+from launch.servers import Programs, Server, Trouble
+from measuring import Panel, draw
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2] / "bench/kafka/Load.java"
 NODES = {"three-nodes": 3, "java-consume": 1}  # by the name for --only

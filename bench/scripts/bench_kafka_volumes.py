@@ -12,9 +12,9 @@ from collections.abc import Callable, Iterator, Sequence
 
 from bench_background import command
 from bench_kafka_streams import Cluster, Figures
-from bench_nodes import WalrusNode, kafka_nodes, until, walrus_nodes
-from bench_servers import Programs, Server, Trouble
-from bench_volume import Volume, emulated_volume
+from launch.clusters import WalrusNode, kafka_nodes, walrus_nodes
+from launch.servers import Programs, Server, Trouble, until
+from launch.volume import Volume, emulated_volume
 
 VOLUMES = {"volume": 1, "volumes": 3}  # the nodes, by the name for --only
 RECORD_BYTES = 1024

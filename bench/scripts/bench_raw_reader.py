@@ -5,7 +5,7 @@ import struct
 import time
 from typing import Any
 
-from bench_servers import Trouble
+from launch.servers import Trouble
 
 FETCH, METADATA = 1, 3  # both in version 4, the oldest of Fetch that Kafka 4 serves
 PARTITION_BYTES, RESPONSE_BYTES = 1 << 20, 50 << 20  # the Java client's defaults

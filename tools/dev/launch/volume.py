@@ -8,8 +8,7 @@ import tempfile
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from bench_nodes import until
-from bench_servers import Trouble
+from launch.servers import Trouble, until
 
 # Linux lets writers dirty a fifth of the memory before it holds them to the disk's rate. With this bound a run of
 # seconds reaches that state, which a loaded broker is in for the rest of its life.

@@ -11,7 +11,7 @@ import tempfile
 
 from apache_kafka import LIBRARIES, ApacheKafka, fetch_jars
 from bench_kafka import Client, WalrusForKafka
-from bench_servers import Trouble
+from launch.servers import Trouble
 
 # These settings let a group have a heartbeat each second. Kafka does not sync, as by default.
 KAFKA_SETTINGS = """group.consumer.min.heartbeat.interval.ms=1000

@@ -10,39 +10,20 @@ import io
 import json
 import os
 import pathlib
-import signal
-import socket
 import subprocess
 import sys
-import tempfile
-import time
-from collections.abc import Callable
 from typing import Any
 
-from bench_servers import Programs, free_ports
+from launch.clusters import WalrusNode, walrus_nodes
+from launch.servers import Programs, ask, until
 
 LOADS = [(1, 1), (64, 1), (16, 64)]  # connections, depth
 
 
 class Cluster:
-    def __init__(self, programs: Programs, directory: str) -> None:
+    def __init__(self, programs: Programs, nodes: list[WalrusNode]) -> None:
         self.programs = programs
-        self.directory = directory
-        self.clients: list[int] = []
-        self.nodes: list[subprocess.Popen[bytes]] = []
-
-    def start(self) -> None:
-        ports = free_ports(6)
-        self.clients, rafts = ports[:3], ports[3:]
-        for index in range(3):
-            command = [self.programs["walrusd"], "--node-id", str(index + 1), "--data-dir", self.directory,
-                       "--client-port", str(self.clients[index]), "--raft-port", str(rafts[index]),
-                       "--log-file", f"{self.directory}/node-{index + 1}.log"]
-            if index > 0:
-                command += ["--join", f"127.0.0.1:{rafts[0]}"]
-            self.nodes.append(subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
-            self.wait(lambda: self.ask(index, "metrics")["cluster_size"] == index + 1, f"node {index + 1} joins")
-        self.wait(lambda: self.ask(0, "metrics")["voters"] == 3, "three voters")
+        self.clients = [node.port for node in nodes]
 
     def ask(self, index: int, *words: str) -> Any:
         """What walrus-cli prints; parsed, if that is JSON."""
@@ -52,26 +33,11 @@ class Cluster:
             raise LookupError(answer.stderr)
         return json.loads(answer.stdout) if answer.stdout.startswith("{") else answer.stdout
 
-    def wait(self, is_true: Callable[[], object], what: str) -> None:
-        deadline = time.monotonic() + 30
-        while True:
-            try:
-                if is_true():
-                    return
-            except (LookupError, KeyError, TypeError):
-                pass
-            if time.monotonic() > deadline:
-                sys.exit(f"waited 30 s in vain: {what}; logs in {self.directory}")
-            time.sleep(0.05)
-
     def make_topic(self, name: str, replicas: int) -> None:
         """Only partition 0 is written. With one partition for each node it keeps its leader when a segment is full."""
-        request = f"REGISTER {name} replicas={replicas} partitions=3".encode()
-        with socket.create_connection(("127.0.0.1", self.clients[0])) as link:
-            link.sendall(len(request).to_bytes(4, "little") + request)
-            if link.recv(64)[4:] != b"OK":
-                sys.exit(f"cannot register {name}")
-        self.wait(lambda: self.ask(0, "state", name)["segments"], f"{name} has a segment")
+        if ask(self.clients[0], f"REGISTER {name} replicas={replicas} partitions=3") != "OK":
+            sys.exit(f"cannot register {name}")
+        until(lambda: ask(self.clients[0], f"STATE {name}").startswith("OK"), f"{name} has a leader")
         segment = self.ask(0, "state", name)["segments"][0]
         if len(segment["replicas"]) != replicas:
             sys.exit(f"{name} has {len(segment['replicas'])} replicas in place of {replicas}")
@@ -92,12 +58,6 @@ class Cluster:
             print(f"not all went well, look twice at the next row: {done.stderr.strip()} {row['errors']}", file=sys.stderr)
         return row
 
-    def stop(self) -> None:
-        for node in self.nodes:
-            node.send_signal(signal.SIGTERM)
-        for node in self.nodes:
-            node.wait()
-
 
 def as_ms(nanoseconds: str) -> str:
     return f"{float(nanoseconds) / 1e6:.2f}" if nanoseconds else "–"
@@ -111,13 +71,8 @@ def main() -> None:
     parser.add_argument("--size", type=int, default=100, help="bytes of a record (100)")
     arguments = parser.parse_args()
     programs = {pathlib.Path(path).name: path for path in arguments.programs}
-    with tempfile.TemporaryDirectory(dir=arguments.directory, prefix="bench-cluster-") as directory:
-        cluster = Cluster(programs, directory)
-        try:
-            cluster.start()
-            report(cluster, arguments.size, arguments.duration)
-        finally:
-            cluster.stop()
+    with walrus_nodes(arguments.directory, programs, 3) as nodes:
+        report(Cluster(programs, nodes), arguments.size, arguments.duration)
 
 
 def report(cluster: Cluster, size: int, seconds: float) -> None:

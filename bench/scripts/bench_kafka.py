@@ -25,8 +25,9 @@ from bench_background import measure_background
 from bench_kafka_cluster import NODES, compare
 from bench_kafka_streams import CONDITIONS, compare_streams
 from bench_kafka_volumes import VOLUMES, compare_on_volumes
-from bench_nodes import processor_seconds
-from bench_servers import Programs, Server, Trouble, Walrus, busy, free_ports, machine
+from launch.clusters import processor_seconds
+from launch.servers import Programs, Server, Trouble, Walrus, free_ports
+from measuring import busy, machine
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 TOOLS = f"org.apache.kafka:kafka-tools:{VERSION}"

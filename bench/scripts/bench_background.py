@@ -5,8 +5,8 @@ import tempfile
 from collections.abc import Callable
 
 from bench_kafka_streams import Cluster, Figures
-from bench_nodes import WalrusNode, until, walrus_nodes
-from bench_servers import Programs, Trouble, ask
+from launch.clusters import WalrusNode, walrus_nodes
+from launch.servers import Programs, Trouble, ask, until
 
 
 def command(node: WalrusNode, text: str) -> None:

@@ -10,8 +10,8 @@ import time
 from collections.abc import Callable, Sequence
 
 from bench_conditions import DISK_CAP, capped_disk, disk_of, relay
-from bench_nodes import kafka_nodes, kafka_port, proc_sum, processor_seconds, walrus_nodes
-from bench_servers import Programs, Server, Trouble
+from launch.clusters import kafka_nodes, kafka_port, proc_sum, processor_seconds, walrus_nodes
+from launch.servers import Programs, Server, Trouble
 
 # By the name for --only.
 CONDITIONS = {"streams": "on one machine", "streams-delayed": "with 1 ms between the nodes",

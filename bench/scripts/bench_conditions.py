@@ -5,7 +5,7 @@ import pathlib
 import subprocess
 from collections.abc import Iterator
 
-from bench_servers import Server, Trouble
+from launch.servers import Server, Trouble
 
 DISK_CAP = 125_000_000  # bytes a second, the default of Amazon's gp3 volumes
 

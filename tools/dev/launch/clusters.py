@@ -5,26 +5,17 @@ import json
 import os
 import pathlib
 import subprocess
-import time
 import uuid
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, TypeVar
 
 from apache_kafka import ApacheKafka
-from bench_servers import Programs, Server, Trouble, Walrus, ask, free_ports
+from launch.servers import Programs, Server, Walrus, ask, free_ports, until
 
 Node = TypeVar("Node", bound=Server)
 Parents = str | Sequence[str]  # the folder in which the nodes make theirs, or one for each node
 Relay = Callable[[dict[int, int]], None]  # starts to pass connections on, from each port to its target
-
-
-def until(is_true: Callable[[], object], what: str, seconds: float = 120) -> None:
-    deadline = time.monotonic() + seconds
-    while not is_true():
-        if time.monotonic() > deadline:
-            raise Trouble(f"waited {seconds} s in vain: {what}")
-        time.sleep(0.05)
 
 
 @contextlib.contextmanager

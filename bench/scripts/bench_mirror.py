@@ -17,8 +17,8 @@ import time
 from collections.abc import Iterator
 
 from apache_kafka import LIBRARIES, ApacheKafka, fetch_jars
-from bench_nodes import WalrusNode, until, walrus_nodes
-from bench_servers import Trouble, ask
+from launch.clusters import WalrusNode, walrus_nodes
+from launch.servers import Trouble, ask, until
 
 MIRROR_MAKER = ["org.apache.kafka:connect-mirror:4.3.2", "org.apache.kafka:connect-runtime:4.3.2", "org.slf4j:slf4j-simple:1.7.36"]
 PARTITIONS = 6

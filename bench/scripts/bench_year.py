@@ -14,9 +14,10 @@ import urllib.request
 from typing import NamedTuple
 
 import kafka_bursts as kafka
-from bench_nodes import WalrusNode, proc_sum, until, walrus_nodes
 from bench_partitions import ask_until_ok
-from bench_servers import Trouble, machine
+from launch.clusters import WalrusNode, proc_sum, walrus_nodes
+from launch.servers import Trouble, until
+from measuring import machine
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 MONTHS, DAYS_OF_A_MONTH = 12, 30

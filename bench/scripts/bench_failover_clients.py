@@ -10,8 +10,8 @@ from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 import ecosystem
-from bench_nodes import until
-from bench_servers import Trouble, first_line
+from launch.servers import Trouble, until
+from measuring import first_line
 
 SOURCES = pathlib.Path(__file__).resolve().parents[2] / "bench/kafka"
 PATIENCE = 330  # seconds; librdkafka gives a record up after 300
