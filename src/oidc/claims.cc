@@ -79,10 +79,12 @@ bool has_accepted_audience(const Json& audience, const Settings& settings) {
 Status check_audience(const Json& audience, const Settings& settings) {
   if (has_accepted_audience(audience, settings)) return {};
   if (!audience.empty()) {
-    return wrong_claim("has another audience (aud) than --oidc-audience", audience, settings.audiences);
+    return wrong_claim("has another audience (aud) than " + setting_name(settings, "audience"), audience,
+                       settings.audiences);
   }
   if (settings.allows_no_audience) return {};
-  return wrong_claim("has no audience (aud), and --oidc-allow-no-audience is off", audience, settings.audiences);
+  return wrong_claim("has no audience (aud), and " + setting_name(settings, "allow-no-audience") + " is off", audience,
+                     settings.audiences);
 }
 
 /// An ID token that is also for a third party must say that it was issued to the console (OpenID Connect
