@@ -1,0 +1,24 @@
+name: gate
+on:
+  push:
+    branches: [main]
+  pull_request:
+permissions:
+  contents: read
+jobs:
+  gate:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    container:
+      image: buildpack-deps:bookworm-scm # Debian 12 with git; ./dev installs the rest
+      options: --privileged # tests mount file systems, and make network namespaces
+    env:
+      # The runner owns the checkout, and the container runs as root.
+      GIT_CONFIG_COUNT: 1
+      GIT_CONFIG_KEY_0: safe.directory
+      GIT_CONFIG_VALUE_0: "*"
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - run: ./dev ci --readme-first --all
