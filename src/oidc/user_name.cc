@@ -49,8 +49,9 @@ Result<access::TokenUser> user_in_claim(const Json& claims, const Settings& sett
 }
 
 Result<access::TokenUser> user_in_either_claim(const Json& claims, const Settings& settings) {
-  if (settings.fallback_user_claim.empty())
+  if (settings.fallback_user_claim.empty()) {
     return user_in_claim(claims, settings, settings.user_claim, settings.user_prefix);
+  }
   const std::string& reserved = settings.fallback_user_prefix;
   WALRUS_ASSIGN(const Json* const preferred, claim_at(claims, settings.user_claim));
   if (preferred->is_null()) {
