@@ -13,6 +13,20 @@ namespace walrus::broker {
 
 using protocol::Position;
 
+namespace {
+
+/// Clients ask for the end with a FETCH of `latest` that does not wait. They need it also where records after it are
+/// lost, to read those before it.
+void tell_end_despite_loss(FetchRequest& request, Offset end) {
+  if (request.arguments.wait_ms > 0) return;
+  request.done = [end, done = std::move(request.done)](const Result<Fetched>& fetched) mutable {
+    if (fetched || fetched.error().code != ErrorCode::kCorrupt) return done(fetched);
+    done(Fetched{.from = end, .read = leader::TailRead::of({}, Watermarks{end, end})});
+  };
+}
+
+}  // namespace
+
 FetchQueue::FetchQueue(const QueueContext& context, std::string partition)
     : context_(context), partition_(std::move(partition)), delayed_(context.loop, [this] { on_change(); }) {}
 
@@ -46,6 +60,9 @@ void FetchQueue::start(Fetch fetch) {
         return self->delay(std::move(fetch), offset.error());
       }
       if (!offset) return finish(std::move(fetch.requests), fail(offset.error()));
+      if (fetch.position.kind == Position::Kind::kLatest) {
+        for (auto& [until, request] : fetch.requests) tell_end_despite_loss(request, *offset);
+      }
       fetch.position = {.kind = Position::Kind::kOffset, .value = offset->value()};
       self->start(std::move(fetch));
     };

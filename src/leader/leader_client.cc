@@ -129,7 +129,8 @@ std::optional<Watermarks> LeaderClient::local_watermarks(const metadata::Partiti
                                                          Isolation isolation) {
   if (!local(partition)) return std::nullopt;
   const auto leader = leaders_.find(partition);
-  if (!leader || !(*leader)->reads().serves(isolation)) return std::nullopt;
+  // With records missing, a reader at the end must ask the leader, and get its error.
+  if (!leader || (*leader)->missing_records() || !(*leader)->reads().serves(isolation)) return std::nullopt;
   return (*leader)->reads().watermarks();
 }
 

@@ -35,7 +35,7 @@ void report_problems(const PartitionLeader& leader, const metadata::View& view, 
     problems.add(ProblemKind::kUnwritable, leader.name_, cause, advice);
   };
   if (leader.missing_records_) {
-    return unwritable("the only replica has lost its newest records",
+    return unwritable("the only replica may have lost its newest records",
                       "If a segment's file is damaged and you have an intact copy, stop the node and put it back. "
                       "Otherwise go on without those records: `walrus-cli topic recover --lose-data`.");
   }

@@ -80,7 +80,7 @@ void PartitionLeader::report_missing_records() {
   const Offset known = partition ? metadata::known_end(*view, *partition) : end;
   missing_records_ = {
       ErrorCode::kCorrupt,
-      fmt::format("the only copy of the topic's newest records ends at offset {}, where there were more: "
+      fmt::format("the only copy of the topic's newest records ends at offset {}, and more may be lost: "
                   "RECOVER {} lose-data goes on from there",
                   end, name_)};
   const std::string missing =

@@ -8,6 +8,7 @@ import signal
 import subprocess
 import urllib.request
 
+from confluent_kafka import Consumer, TopicPartition
 from node_case import WALRUS_CLI, WALRUSD, NodeCase
 from nodes import Client, until
 
@@ -168,6 +169,11 @@ class WalDir(NodeCase):
         for request in f"FETCH t {end}", "READ t readers", "GET t":
             replies = [client.once(request) for _ in range(end + 1)]
             self.assertIn(b"ERR corrupt data: the only copy", replies[-1], request)
+        self.assertEqual(len(self.try_cli(self.one, "tail", "t", "--from", "earliest").stdout.splitlines()), end)
+        consumer = Consumer({"bootstrap.servers": f"127.0.0.1:{self.one.kafka_port}", "group.id": "kafka", "log_level": 0})
+        self.addCleanup(consumer.close)
+        consumer.assign([TopicPartition("t", 0, 0)])
+        self.assertEqual([consumer.poll(60).error() is not None for _ in range(end + 1)], end * [False] + [True])
 
     def witnesses(self):
         return [path.read_bytes() for path in self.folder.glob("node_1/witness/shard_*")]
