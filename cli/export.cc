@@ -173,7 +173,9 @@ Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, con
     const metadata::PartitionPtr partition = view->find_partition(key.partition);
     const bool is_catalog = key.partition == PartitionId();  // of an embedded store
     if (!is_wanted(partition.get()) || is_catalog || view->deleted_partitions().contains(key.partition)) continue;
-    if (const auto why = disk.read_file(storage::layout::segment_suspect(directory, key))) {
+    const metadata::SegmentInfo* const segment = partition ? partition->find(key.segment) : nullptr;
+    const bool has_known_end = segment != nullptr && segment->sealed();  // then `missing` finds what it lacks
+    if (const auto why = disk.read_file(storage::layout::segment_suspect(directory, key)); why && !has_known_end) {
       suspects.push_back(storage::layout::segment_log(directory, key) + " may lack records: " + *why);
     }
     ExitStatus printed = ExitStatus::kOk;

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
-#include <map>
 #include <unistd.h>
 
 #include "base/standard_streams.h"
@@ -26,13 +25,20 @@ void show_progress(std::uint64_t bytes_read) {
   print_stderr("\r\x1b[K{} read", as_bytes(static_cast<double>(bytes_read)));
 }
 
-/// An older version deletes segments without updating the file `lengths`.
-void forget_deleted_segments(io::Disk& disk, const std::string& directory,
-                             std::map<storage::SegmentKey, std::string>& segments) {
-  if (segments.empty()) return;
+/// Drops the findings that the metadata explains.
+void forget_settled(io::Disk& disk, const std::string& directory, storage::Inspection& found) {
+  if (!found.damaged()) return;
   const metadata::ViewPtr view =
       metadata::read_stored_view(disk, directory + "/raft").value_or(metadata::View::empty());
-  std::erase_if(segments, [&view](const auto& entry) {
+  // `topic recover` seals a suspect segment where its intact records end.
+  for (storage::SegmentInspection& file : found.segments) {
+    const metadata::PartitionPtr partition = view->find_partition(file.key.partition);
+    const metadata::SegmentInfo* const segment = partition ? partition->find(file.key.segment) : nullptr;
+    const bool was_read = !file.sealed || file.batches_checked > 0;
+    if (segment != nullptr && segment->sealed() && was_read && file.end >= segment->end) file.suspect.clear();
+  }
+  // An older version deletes segments without updating the file `lengths`.
+  std::erase_if(found.short_segments, [&view](const auto& entry) {
     const storage::SegmentKey key = entry.first;
     const metadata::PartitionPtr partition = view->find_partition(key.partition);
     if (partition) return partition->has_left_nodes(key.segment);
@@ -59,7 +65,7 @@ Result<NodeInspection> inspect_node(io::Disk& disk, const std::string& directory
   // These checks need a stopped node: the metadata of a running node is newer than the files that were read above.
   if (!node.running) {
     std::vector<std::string>& damage = node.found.damage;
-    forget_deleted_segments(disk, directory, node.found.short_segments);
+    forget_settled(disk, directory, node.found);
     for (const auto& [key, sentence] : node.found.short_segments) damage.push_back(sentence);
     const std::string witness = storage::layout::raft_witness(directory);
     for (const Error& error : metadata::check_stored_files(disk, directory + "/raft", witness)) {

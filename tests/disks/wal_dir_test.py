@@ -126,6 +126,14 @@ class WalDir(NodeCase):
         self.one.process.wait()
         done = subprocess.run([WALRUS_CLI, "export", self.folder], capture_output=True, text=True, timeout=60)
         self.assertEqual((done.returncode, "may lack records" in done.stderr), (1, True), done.stderr)
+        self.launch(self.one, "--wal-dir", self.wal)
+        Client([self.one]).ask("RECOVER t lose-data")
+        Client([self.one]).ask("PUT t 0")
+        self.one.process.terminate()
+        self.one.process.wait()
+        for tool in "inspect", "export":
+            done = subprocess.run([WALRUS_CLI, tool, self.folder], capture_output=True, text=True, timeout=60)
+            self.assertEqual(done.returncode, 0, done)
 
     def test_the_two_directories_are_not_mistaken_for_each_other(self):
         self.run_and_crash("--wal-dir", self.wal)
