@@ -28,6 +28,7 @@ void NodeScrub::start(bool found_damage) {
   const std::string saved = parts_.disk.read_file(storage::layout::scrub_time(parts_.directory)).value_or("");
   finished_ms_ = static_cast<std::int64_t>(parse_number_file(kScrubTimeName, saved).value_or(0));
   state_files_.start();
+  had_raft_witness_ = parts_.disk.exists(storage::layout::raft_witness(parts_.directory)).value_or(false);
   follows_damage_ = found_damage;
   if (found_damage) return begin_round();
   if (parts_.interval <= io::Duration(0)) return;
@@ -148,6 +149,9 @@ io::Flow<std::vector<Error>> NodeScrub::find_errors() {
   const std::string witness = storage::layout::raft_witness(parts_.directory);
   const std::uint64_t last_index = member.suspended.empty() ? member.last_log_index : 0;
   for (Error& error : raft::check_vote_and_log(disk, raft, witness, last_index)) errors.push_back(std::move(error));
+  const bool has_witness = disk.exists(witness).value_or(true);
+  if (had_raft_witness_ && !has_witness) errors.push_back({ErrorCode::kCorrupt, witness + " is gone"});
+  had_raft_witness_ = had_raft_witness_ || has_witness;
   raft_is_damaged_ = errors.size() > of_state_files;
   co_return errors;
 }

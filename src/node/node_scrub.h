@@ -71,6 +71,7 @@ class NodeScrub {
   std::set<std::string> damage_;
   bool state_file_is_damaged_ = false;
   bool raft_is_damaged_ = false;
+  bool had_raft_witness_ = false;
   std::int64_t finished_ms_ = 0;
   bool follows_damage_ = false;
   bool stopped_ = false;

@@ -51,6 +51,13 @@ class StateFiles(NodeCase):
         self.await_log(self.launch(self.one, *self.flags), "Kafka clients can connect")
         self.assertEqual(Client([self.one]).values("t"), [0])
 
+    def test_the_scrub_rewrites_a_witness_of_raft_that_is_gone(self):
+        self.stop()
+        self.await_log(self.launch(self.one, *self.flags), "Kafka clients can connect")
+        (witness := self.folder / "node_1/witness/raft").unlink()
+        self.assertEqual(self.try_cli(self.one, "scrub", "--wait").returncode, 1)
+        self.assertTrue(witness.exists())
+
     def test_inspect_does_not_miss_a_segment_that_was_deleted_after_its_length_was_noted(self):
         self.stop()
         lengths = {path: path.read_bytes() for path in (self.folder / "node_1").rglob("lengths")}
