@@ -25,6 +25,7 @@
 #include "cli/one_off.h"
 #include "cli/stop_signal.h"
 #include "cli/tally.h"
+#include "client/answer.h"
 #include "walrus/client/partitions.h"
 #include "walrus/client/producer.h"
 
