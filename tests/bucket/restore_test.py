@@ -222,6 +222,28 @@ class Restores(DirectoryCase):
         self.assertEqual(kcat(self.server, "t", "-X", "isolation.level=read_committed"), ["1"])
         self.assertIn("aborted in the restored topic: tx", self.restore("t", "--at", during, "--as", "x").stderr)
 
+    def test_a_copy_has_all_or_nothing_of_a_transaction_whose_first_records_were_trimmed_while_it_was_open(self):
+        producer = confluent_kafka.Producer({"bootstrap.servers": f"127.0.0.1:{self.server.kafka_port}", "transactional.id": "tx"})
+        producer.init_transactions(30)
+        for topic, end, kept in ("a", producer.abort_transaction, 3), ("c", producer.commit_transaction, 15):
+            self.do("topic", "create", topic, "-p", "1", "segment_entries=5")
+            put(self.server, topic, range(3))
+            producer.begin_transaction()
+            for value in range(3, 15):
+                producer.produce(topic, str(value))
+                producer.flush(30)
+            before = self.checkpoint()
+            self.do("topic", "trim", topic, "--before", "11", "--yes")
+            self.checkpoint()
+            end(30)
+            for copy, count in (topic + "1", 3), (topic + "2", kept):
+                done = self.restore(topic, "--at", before, "--with-later-records", "--as", copy)
+                self.assertIn(f"{topic} has got since then is not in the copy", done.stdout)
+                put(self.server, copy, [99])  # it can be read once the transaction has its marker
+                slowly(lambda: "99" in kcat(self.server, copy, "-X", "isolation.level=read_committed"), "the marker")
+                self.assertEqual(kcat(self.server, copy, "-X", "isolation.level=read_committed"), [*map(str, range(count)), "99"])
+                self.checkpoint()
+
     def test_records_that_no_checkpoint_has_end_a_copy_and_are_named(self):
         put(self.server, "t", range(10))
         before = self.checkpoint()

@@ -131,18 +131,22 @@ void fit_consumer_group(Snapshot::ConsumerGroup& group, const PartitionsById& pa
   }
 }
 
-/// Points the transaction at segments that still exist: the one at which it began may have been empty, or trimmed.
 void fit_transaction(Snapshot::Transaction& transaction, const PartitionsById& partitions) {
   for (int i = 0; i < transaction.partitions_size(); ++i) {
-    const auto& segments = partitions.at(transaction.partitions(i))->segments();
-    const auto first = std::find_if(segments.begin(), segments.end() - 1, [&](const Snapshot::Segment& each) {
-      return SegmentId(each.id()) < metadata::kFirstCleanedId && each.id() >= transaction.from_segments(i);
-    });
-    transaction.set_from_segments(i, first->id());
+    const Snapshot::Topic& partition = *partitions.at(transaction.partitions(i));
+    transaction.set_from_segments(i, first_segment_from(partition, transaction.from_segments(i)));
   }
 }
 
 }  // namespace
+
+std::uint64_t first_segment_from(const Snapshot::Topic& partition, std::uint64_t began) {
+  const auto& segments = partition.segments();
+  const auto first = std::find_if(segments.begin(), segments.end() - 1, [began](const Snapshot::Segment& each) {
+    return SegmentId(each.id()) < metadata::kFirstCleanedId && each.id() >= began;
+  });
+  return first->id();
+}
 
 Result<Snapshot> restored_state(const metadata::StoredCheckpoint& checkpoint, std::int64_t now_ms) {
   WALRUS_ASSIGN(Snapshot snapshot, settled(checkpoint));

@@ -3,6 +3,8 @@
 // lie within their partitions. Pure; safe with any checkpoint.
 #pragma once
 
+#include <cstdint>
+
 #include "base/result.h"
 #include "metadata.pb.h"
 
@@ -10,5 +12,9 @@ namespace walrus::backup {
 
 /// `now_ms` makes Kafka's leader epochs higher than those of earlier restores. kCorrupt for an invalid checkpoint.
 Result<metadata::Snapshot> restored_state(const metadata::StoredCheckpoint& checkpoint, std::int64_t now_ms);
+
+/// The first segment of `partition` that may have records of a transaction which began in the segment `began`. That
+/// one may have been empty, or trimmed.
+std::uint64_t first_segment_from(const metadata::Snapshot::Topic& partition, std::uint64_t began);
 
 }  // namespace walrus::backup

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -29,6 +30,32 @@ std::vector<std::string> partitions_behind(const metadata::StoredCheckpoint& che
   return numbers;
 }
 
+void note_beginnings(const Snapshot& state, SavedTopic& saved) {
+  for (const Snapshot::TransactionalId& id : state.transactional_ids()) {
+    for (const Snapshot::Transaction& each : id.unfinished()) {
+      for (int i = 0; i < each.partitions_size(); ++i) {
+        saved.beginnings[{each.producer_id(), each.serial(), each.partitions(i)}] = each.from_segments(i);
+      }
+    }
+  }
+}
+
+/// The unfinished transactions of `joined` are those of `last`, and begin in a segment that `last` still has. Their
+/// markers must also cover the records in the segments that the join has put in front.
+void extend_transactions(Snapshot& joined, const SavedTopic& last) {
+  std::map<std::uint64_t, const Snapshot::Topic*> partitions;
+  for (const Snapshot::Topic& partition : joined.topics()) partitions[partition.id()] = &partition;
+  for (Snapshot::TransactionalId& id : *joined.mutable_transactional_ids()) {
+    for (Snapshot::Transaction& each : *id.mutable_unfinished()) {
+      for (int i = 0; i < each.partitions_size(); ++i) {
+        const auto began = last.beginnings.find({each.producer_id(), each.serial(), each.partitions(i)});
+        if (began == last.beginnings.end()) continue;
+        each.set_from_segments(i, first_segment_from(*partitions.at(each.partitions(i)), began->second));
+      }
+    }
+  }
+}
+
 }  // namespace
 
 Result<SavedTopic> topic_in(const Context& context, const metadata::StoredCheckpoint& checkpoint, CheckpointName name,
@@ -36,6 +63,7 @@ Result<SavedTopic> topic_in(const Context& context, const metadata::StoredCheckp
   WALRUS_ASSIGN(Snapshot all, restored_state(checkpoint, context.loop.wall_ms()));
   SavedTopic saved{.content = only_topic(std::move(all), topic), .checkpoint = name};
   saved.has_unfinished_abort = has_unfinished_abort(checkpoint.state(), saved.content);
+  note_beginnings(checkpoint.state(), saved);
   saved.short_partitions = partitions_behind(checkpoint, saved.content);
   return saved;
 }
@@ -72,6 +100,7 @@ io::Flow<Result<JoinedTopic>> join_later(const Context& context, std::span<const
         WALRUS_CO_TRY(co_await add_trimmed_aborts(context.bucket, all.content, next.content));
       }
       continue_with(all.content, next.content);
+      extend_transactions(all.content, next);
       all.has_unfinished_abort = next.has_unfinished_abort;
       all.short_partitions = std::move(next.short_partitions);
       joined.until = next.checkpoint;

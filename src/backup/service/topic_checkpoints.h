@@ -1,6 +1,9 @@
 // Reads one topic from checkpoints, and joins what several of them have of it. Only on the backup's loop.
 #pragma once
 
+#include <array>
+#include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -18,6 +21,8 @@ struct SavedTopic {
   metadata::Snapshot content;  ///< has no partitions if the checkpoint lacks the topic
   CheckpointName checkpoint;
   bool has_unfinished_abort = false;
+  /// The segment in which each unfinished transaction began, which may be trimmed. By producer, serial and partition.
+  std::map<std::array<std::uint64_t, 3>, std::uint64_t> beginnings = {};
   std::vector<std::string> short_partitions = {};  ///< the numbers of those whose newest records the checkpoint lacks
 
   /// 0 if the checkpoint lacks the topic.
