@@ -203,7 +203,13 @@ ExitStatus restore(client::Connection& connection, const TopicCommandOptions& op
   const bool is_old_server = !reply && reply.error().text.contains("'checkpoint' is not known");
   if (is_old_server) reply = ask_with("at");
   if (!reply) return report(reply.error(), RequestKind::kOther, options.topic);
-  return print_restored(*reply, options);
+  const ExitStatus printed = print_restored(*reply, options);
+  const bool may_have_newer = options.with_later_records && !options.new_name.empty() && !options.json &&
+                              printed == ExitStatus::kOk && ask(connection, "DESCRIBE " + options.topic);
+  if (!may_have_newer) return printed;
+  return print_text(fmt::format(
+      "What {} has got since then is not in the copy. For that, run walrus-cli bucket checkpoint, and restore again.\n",
+      options.topic));
 }
 
 ExitStatus recover(client::Connection& connection, const std::string& partition, bool as_json) {
