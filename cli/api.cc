@@ -63,6 +63,14 @@ client::Result<OrderedJson> ask_json(client::Connection& connection, const std::
   return json_in(ask(connection, request));
 }
 
+std::optional<PartitionName> partition_named(client::Connection& connection, std::string_view name) {
+  const bool is_first = name.size() > 2 && name.ends_with("#0");
+  const auto split = is_first ? PartitionName{name.substr(0, name.size() - 2)} : split_partition_name(name);
+  if (!split) return std::nullopt;
+  const auto topic = call_api(connection, "GET", api_path({"topics", name}));
+  return !topic && is_not_found(topic.error()) ? split : std::nullopt;
+}
+
 bool is_not_found(const client::Error& error) {
   return error.text.starts_with("not found") || error.text.starts_with("topic not found");
 }

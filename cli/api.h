@@ -5,9 +5,11 @@
 
 #include <chrono>
 #include <initializer_list>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "base/partition_name.h"
 #include "cli/exit_status.h"
 #include "walrus/client/connection.h"
 
@@ -24,6 +26,9 @@ client::Result<OrderedJson> call_api(client::Connection& connection, std::string
 client::Result<OrderedJson> get_all_pages(client::Connection& connection, const std::string& path, const char* list);
 /// The reply to a request of the text protocol that has JSON.
 client::Result<OrderedJson> ask_json(client::Connection& connection, const std::string& request);
+
+/// Takes `logs#3` or `logs#0` apart. Nothing for any other name, and if a topic has that very name.
+std::optional<PartitionName> partition_named(client::Connection& connection, std::string_view name);
 
 bool is_not_found(const client::Error& error);
 /// Says on stderr if some nodes have not contributed to a response.

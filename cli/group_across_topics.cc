@@ -261,9 +261,7 @@ ExitStatus delete_group(client::Connection& connection, const FoundGroup& found,
   return print_changes(changes, options.json, "there is no such group");
 }
 
-}  // namespace
-
-ExitStatus run_group_across_topics(client::Connection& connection, const GroupCommandOptions& options) {
+ExitStatus run_in_topics(client::Connection& connection, const GroupCommandOptions& options) {
   using Action = GroupCommandOptions::Action;
   const auto found = read_group(connection, options);
   if (!found) return report(found.error(), RequestKind::kOther, {});
@@ -285,6 +283,24 @@ ExitStatus run_group_across_topics(client::Connection& connection, const GroupCo
   if (options.action == Action::kDescribe) return describe_group(topics, options);
   return options.action == Action::kSeek ? reset_group(connection, topics, options)
                                          : delete_group(connection, *found, options);
+}
+
+}  // namespace
+
+ExitStatus run_group_across_topics(client::Connection& connection, const GroupCommandOptions& options) {
+  using Action = GroupCommandOptions::Action;
+  for (const std::string& name : options.topics) {
+    const auto named = partition_named(connection, name);
+    if (!named) continue;
+    if (options.action != Action::kSeek || options.topics.size() > 1 || options.partition) {
+      return report(ExitStatus::kUsage, fmt::format("{} is a partition. Here, name its topic: {}", name, named->topic));
+    }
+    GroupCommandOptions of_partition = options;
+    of_partition.topics = {std::string(named->topic)};
+    of_partition.partition = named->index;
+    return run_in_topics(connection, of_partition);
+  }
+  return run_in_topics(connection, options);
 }
 
 }  // namespace walrus::cli

@@ -158,7 +158,16 @@ ExitStatus trim_topic(client::Connection& connection, const TopicCommandOptions&
     return report(ExitStatus::kUsage,
                   "nothing was trimmed: that time lies in the future; say latest when all records are to go");
   }
-  return options.is_exact ? trim_exactly(connection, options) : trim_segments(connection, options);
+  if (!options.is_exact) return trim_segments(connection, options);
+  const auto named = partition_named(connection, options.topic);
+  if (!named) return trim_exactly(connection, options);
+  if (options.partition.value_or(named->index) != named->index) {
+    return report(ExitStatus::kUsage, "the topic's name and --partition name different partitions");
+  }
+  TopicCommandOptions of_partition = options;
+  of_partition.topic = named->topic;
+  of_partition.partition = named->index;
+  return trim_exactly(connection, of_partition);
 }
 
 }  // namespace walrus::cli

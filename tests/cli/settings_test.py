@@ -373,6 +373,12 @@ class GroupNames(SettingsCase, VersionsCase):
         self.cli(node, "group", "seek", "t", "billing", "5")
         self.cli(node, "group", "seek", "t#0", "billing", "6")
         self.assertEqual(self.rows(node), [("cursor", 6), ("cursor", 5)])
+        self.cli(node, "group", "reset", "billing", "--topic", "t#0", "--to", "7")
+        self.cli(node, "group", "reset", "billing", "--topic", "t#1", "--to", "8")
+        self.assertEqual(self.rows(node), [("cursor", 7), ("cursor", 8)])
+        self.assertIn("t#0 is a partition", self.try_cli(node, "group", "delete", "billing", "--topic", "t#0", "--yes").stderr)
+        self.cli(node, "topic", "trim", "t#0", "--before", "2", "--yes")
+        self.assertEqual([json.loads(self.cli(node, "state", name))["start_offset"] for name in ("t", "t#1")], [2, 0])
         for words in (("topic", "delete", "t#0", "--yes"), ("topic", "create", "new#0"), ("register", "new#0")):
             self.assertEqual(self.try_cli(node, *words).returncode, 1, words)
         self.assertEqual([topic["topic"] for topic in json.loads(self.cli(node, "topic", "list", "--json"))], ["t"])
