@@ -1,6 +1,7 @@
 // What reading ahead saves, and that it changes no result. model_test.cc reads with it at random.
 #include <gtest/gtest.h>
 
+#include "io/disk_scheduler.h"
 #include "storage/layout.h"
 #include "tests/fakes/sim_volume.h"
 #include "tests/unit/storage/sim_store.h"
