@@ -12,6 +12,8 @@ target_compile_options(walrus_options INTERFACE -Wall -Wextra -Wno-missing-field
 target_compile_options(walrus_options INTERFACE -fPIC)
 if(NOT CMAKE_UNITY_BUILD)  # a name of one file in another one means nothing there
   target_compile_options(walrus_options INTERFACE -Wshadow)
+elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU)  # it takes the joined sources for headers, and warns of their local types
+  target_compile_options(walrus_options INTERFACE -Wno-subobject-linkage)
 endif()
 if(WALRUS_SANITIZE)
   # Not, at each access to a member, what AddressSanitizer finds when it goes wrong: a quarter of the compiler's time.

@@ -1,6 +1,6 @@
 # The examples as somebody else would build them: in the tree against the libraries' targets, outside of it against the
 # installed packages (see tests/package).
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4)
 project(walrus_examples LANGUAGES CXX)
 if(NOT TARGET walrus::store)
   find_package(walrus REQUIRED COMPONENTS store client)
