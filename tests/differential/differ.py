@@ -119,7 +119,7 @@ def main():
     directory = chosen.directory.resolve()
     try:
         if not shutil.which("java") or not shutil.which("mvn"):
-            raise Trouble("Apache Kafka needs Java 17 and Maven; `./dev test differential` replays its recorded answers without them")
+            raise Trouble("Apache Kafka needs Java 25 and Maven; `./dev test differential` replays its recorded answers without them")
         jars = apache_kafka.fetch_jars(directory / "kafka-jars", apache_kafka.LIBRARIES)
         with Kafka(str(directory), jars) as kafka, Walrus(str(directory), chosen.walrusd.resolve()) as walrus:
             return compare(chosen, jars, kafka, walrus)

@@ -16,7 +16,7 @@ import uuid
 
 from launch.servers import Server, Trouble, free_ports
 
-VERSION = "4.4.0"  # runs on Java 17
+VERSION = "4.4.0"
 # The broker brings no logger of its own: slf4j-simple writes its warnings to standard error.
 LIBRARIES = [f"org.apache.kafka:kafka_2.13:{VERSION}", "org.slf4j:slf4j-simple:1.7.36"]
 

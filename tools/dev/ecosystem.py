@@ -29,7 +29,7 @@ PYTHON = "../python/venv/bin/python"  # with confluent-kafka, from the folder of
 PIP = (f"{sys.executable} -m venv venv", "venv/bin/pip install --quiet -r requirements.txt")
 APICURIO = "io.apicurio:apicurio-registry-app:3.3.3:tar.gz:all"
 OLD_JAVA = {"java-0.11": "0.11.0.3", "java-1.0": "1.0.2", "java-1.1": "1.1.1", "java-2.0": "2.0.1", "java-2.1": "2.1.1"}
-KEYCLOAK = "org.keycloak:keycloak-quarkus-dist:26.7.3:zip"
+KEYCLOAK = "org.keycloak:keycloak-quarkus-dist:26.8.4:zip"
 
 
 @dataclass(frozen=True)
@@ -55,14 +55,14 @@ LANGUAGES = {
        for name, version in OLD_JAVA.items()},
     "ansible": Language((), fetch=PIP, checkout="ANSIBLE_KAFKA_ADMIN"),
     "flink": Language(("java", "javac", "mvn"), build="javac -proc:none -cp jars/* CopyOnce.java",
-                      jars=("org.apache.flink:flink-clients:2.0.0", "org.apache.flink:flink-connector-base:2.0.0",
-                            "org.apache.flink:flink-connector-kafka:4.0.1-2.0", "org.slf4j:slf4j-simple:1.7.36")),
+                      jars=("org.apache.flink:flink-clients:2.2.1", "org.apache.flink:flink-connector-base:2.2.1",
+                            "org.apache.flink:flink-connector-kafka:5.0.0-2.2", "org.slf4j:slf4j-simple:1.7.36")),
     "streams-eos": Language(("java", "javac", "mvn"), folder="streams", build="javac -cp jars/* CountOnce.java",
                             jars=(f"org.apache.kafka:kafka-streams:{apache_kafka.VERSION}", "org.slf4j:slf4j-simple:1.7.36")),
     "streams": Language(("java", "javac", "mvn"),
                         jars=(f"org.apache.kafka:kafka-streams:{apache_kafka.VERSION}", "org.slf4j:slf4j-nop:1.7.36")),
     "connect": Language(("java", "javac", "mvn"),
-                        jars=("org.apache.kafka:connect-runtime:4.3.1", "org.apache.kafka:connect-file:4.3.1",
+                        jars=("org.apache.kafka:connect-runtime:4.3.2", "org.apache.kafka:connect-file:4.3.2",
                               "org.slf4j:slf4j-nop:1.7.36")),
     "tools": Language(("java", "javac", "mvn"),
                       jars=(f"org.apache.kafka:kafka-tools:{apache_kafka.VERSION}", *apache_kafka.LIBRARIES)),

@@ -1,7 +1,6 @@
 """Apicurio Registry with its state in the cluster, and Confluent's Avro and Protobuf serializers (../README.md).
 Its settings are those of the manual."""
 import contextlib
-import glob
 import os
 import pathlib
 import re
@@ -23,13 +22,6 @@ AVRO, PROTOBUF = (SerializationContext(topic, MessageField.VALUE) for topic in (
 BY_TOPIC = {"subject.name.strategy": lambda context, _: context.topic + "-value"}
 
 
-def newest_java():
-    releases = {int(re.search(r'JAVA_VERSION="(\d+)', pathlib.Path(path).read_text())[1]): path
-                for path in glob.glob("/usr/lib/jvm/*/release")}
-    assert max(releases) >= 21, "Apicurio Registry needs Java 21 in /usr/lib/jvm"
-    return pathlib.Path(releases[max(releases)]).with_name("bin") / "java"
-
-
 @contextlib.contextmanager
 def registry():
     """The registry keeps nothing on its own disk, and is killed at the end."""
@@ -39,7 +31,7 @@ def registry():
     settings = dict(re.findall(r"^export (APICURIO_\w+)=(\S+)", page, re.MULTILINE))
     settings |= {"QUARKUS_HTTP_HOST": "127.0.0.1", "QUARKUS_HTTP_PORT": str(port), "QUARKUS_MANAGEMENT_HOST": "127.0.0.1",
                  "QUARKUS_MANAGEMENT_PORT": "0"}
-    command = [newest_java(), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-jar", "apicurio/quarkus-run.jar"]
+    command = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-jar", "apicurio/quarkus-run.jar"]
     url = f"http://127.0.0.1:{port}/apis/ccompat/v7"
 
     def has_read_its_journal():

@@ -17,7 +17,7 @@ JARS = {"java": ["org.testcontainers:testcontainers-kafka:2.0.5", f"org.apache.k
 CONDA = "micromamba create --quiet --yes --prefix ./tools -c conda-forge"
 PARTS = {
     "java": ["javac -cp jars/* Broker.java"],
-    "node": [f"{CONDA} nodejs>=22.19", "npm install --prefix . --no-audit --no-fund --ignore-scripts @testcontainers/kafka@12 kafkajs@2"],
+    "node": ["npm install --prefix . --no-audit --no-fund --ignore-scripts @testcontainers/kafka@12 kafkajs@2"],
     "python": [f"{sys.executable} -m venv venv", "venv/bin/pip install --quiet testcontainers==4.* packaging confluent-kafka==2.*"],
     "go": ["go mod tidy", "go build -o module ."],
     "kubernetes": [f"{CONDA} kubernetes-helm kubernetes-server kubernetes-client etcd"],

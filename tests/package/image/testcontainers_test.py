@@ -35,7 +35,7 @@ class TestcontainersTest(unittest.TestCase):
         self.assertEqual(self.module("java", "java", f"-Duser.home={SCRATCH}", "-cp", "jars/*:.", "Broker"), "hello\nhello\n")
 
     def test_node(self):
-        self.assertEqual(self.module("node", "tools/bin/node", "broker.mjs"), "hello\n")
+        self.assertEqual(self.module("node", "node", "broker.mjs"), "hello\n")
 
     def test_python(self):
         self.assertEqual(self.module("python", "venv/bin/python", "broker.py"), "hello\n")
