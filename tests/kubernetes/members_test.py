@@ -97,8 +97,8 @@ class MembersTest(ReleaseCase):
         self.kubelet.broken = set()
         self.await_pods(5, never_below=2)
 
-        self.helm("upgrade", replicas=7, settings={"no-such-setting": 1})
-        self.await_log("no-such-setting", [5, 6])
+        self.helm("upgrade", replicas=7, **never_ready)
+        self.until(lambda: len(self.nodes()) == 7, "the new nodes have joined")
         with self.assertRaises(AssertionError) as refusal:
             self.tool("helm", "rollback", "walrus")
         command = re.search(r"helm rollback walrus BAD .*? --set replicas=7", str(refusal.exception))[0]
@@ -106,6 +106,43 @@ class MembersTest(ReleaseCase):
         run("bash", "-ec", command, env=self.environment, cwd=SCRATCH)
         self.await_pods(7, never_below=5)
         self.assertEqual(self.kubelet.stopped, [f"walrus-{ordinal}" for ordinal in (4, 3, 6, 5)])
+        self.load.check()
+
+    def await_refused_settings(self, ordinals):
+        def refused(name):
+            statuses = self.pods().get(name, {}).get("status", {}).get("containerStatuses", [])
+            return any("no-such-setting" in str(status) and "running" not in status["state"] for status in statuses)
+        self.until(lambda: all(refused(f"walrus-{ordinal}") for ordinal in ordinals), "the pods have refused the setting")
+
+    def once_admitted(self, change):
+        """While a pod tries to start again, a change is refused. Here pods retry much sooner than under a real kubelet."""
+        def admitted():
+            try:
+                change()
+                return True
+            except AssertionError as refusal:
+                self.assertIn("drain and remove node", str(refusal))
+                return False
+        self.until(admitted, "the change is admitted")
+
+    def test_pods_that_refuse_their_settings_may_go_only_if_their_volumes_are_empty(self):
+        wrong = {"settings": {"no-such-setting": 1}}
+        self.helm("install")
+        self.await_pods(3)
+        self.start_load()
+        for undo in lambda: self.tool("helm", "rollback", "walrus", "1"), lambda: self.helm("upgrade"):
+            self.helm("upgrade", replicas=5, **wrong)
+            self.await_refused_settings([3, 4])
+            self.once_admitted(undo)
+            self.await_pods(3, never_below=3)
+        self.assertEqual(list(self.nodes()), [1, 2, 3])
+        self.helm("upgrade", **wrong)
+        self.await_refused_settings([2])
+        self.assertNotIn("no data yet", str(self.pods()["walrus-2"]["status"]))
+        for shrink in lambda: self.helm("upgrade", replicas=2), lambda: self.apply(replicas=2):
+            self.assertRaisesRegex(AssertionError, "drain and remove node 3", shrink)
+        self.helm("upgrade")
+        self.await_pods(3, never_below=2)
         self.load.check()
 
     def test_new_pods_that_cannot_run_are_scaled_away_before_a_rollback(self):

@@ -4,14 +4,18 @@
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $running := int .spec.replicas }}
 
-{{- /* A pod that goes takes its replicas and its vote with it. A node that was removed exits, and says so. */}}
+{{- /* A pod that goes takes its replicas and its vote with it. A node that was removed exits, and says so.
+So does one that has refused its settings on an empty volume. */}}
 {{- range $ordinal := untilStep $replicas $running 1 }}
-{{- $removed := false }}
+{{- $mayGo := false }}
 {{- range dig "status" "containerStatuses" list (lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name $ordinal)) }}
 {{- $exit := .state.terminated | default .lastState.terminated | default dict }}
-{{- if and (not .ready) (eq (int $exit.exitCode) 4) (contains "was removed" (toString $exit.message)) }}{{ $removed = true }}{{ end }}
+{{- if and (not .ready) (eq (int $exit.exitCode) 4) (contains "was removed" (toString $exit.message)) }}{{ $mayGo = true }}{{ end }}
+{{- if and (not (hasKey .state "running")) (eq (int $exit.exitCode) 2) (contains "the volume has no data yet" (toString $exit.message)) }}
+{{- $mayGo = true }}
 {{- end }}
-{{- if not $removed }}
+{{- end }}
+{{- if not $mayGo }}
 {{- fail (printf "%d pods are running: drain and remove node %d before you lower replicas, and first any later node. %s" $running (add1 $ordinal) (include "walrus.undoAdvice" (list $ $running))) }}
 {{- end }}
 {{- end }}
