@@ -97,6 +97,15 @@ class AccessTest(ReleaseCase):
         self.until(lambda: len(stopped_jobs()) == 2, "both older Jobs stop")
         self.assertEqual([acl.get("deny") for acl in json.loads(self.cli("acl", "list", "--json")) if acl["user"] == "bob"], [True])
 
+    def test_the_job_and_the_check_of_replicas_each_get_only_their_own_rights(self):
+        for replicas, outdated in (True, False), (False, True), (False, None), (True, None):
+            chosen = {} if outdated is None else {"checkOutdated": outdated}
+            objects = self.helm("template", checkReplicas=replicas, provisioning={"topics": [{"name": "orders"}]} | chosen)
+            self.tool("kubectl", "apply", "--dry-run=server", "-f", "-", input=objects)
+            asks = replicas if outdated is None else outdated
+            self.assertEqual([words in objects for words in ("[persistentvolumeclaims]", "[configmaps]", "name: CONFIG_MAP")],
+                             [replicas, asks, asks])
+
     def secured(self, **provisioning):
         if not self.login:
             self.set_secret("admin", {"username": "admin", "password": "secret"})

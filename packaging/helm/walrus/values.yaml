@@ -35,6 +35,7 @@ provisioning:              # a Job applies these after each installation and upg
   topics: []               # {name, partitions, replicas, config}
   users: []                # {name, secret, key, bytesPerSecond, absent}
   acls: []                 # {user, operations, resource, name or prefix, deny, host, absent}
+  # checkOutdated: true    # a Job asks the API whether newer values have replaced its own. It needs a Role. Default: as checkReplicas
 
 bucket:
   url: ""                  # s3://NAME/PREFIX

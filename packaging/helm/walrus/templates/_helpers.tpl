@@ -63,3 +63,8 @@
 {{- define "walrus.serviceAccount" -}}
 {{ .Values.serviceAccountName | default (ternary (include "walrus.name" .) "" (eq (include "walrus.rackSource" .) "api")) }}
 {{- end }}
+
+{{/* Not empty if a provisioning Job asks the API whether it is outdated. Unless that is chosen, it follows checkReplicas, since both need a Role. */}}
+{{- define "walrus.jobAsksApi" }}
+{{- if dig "provisioning" "checkOutdated" (dig "checkReplicas" true .Values.AsMap) .Values.AsMap }}true{{ end }}
+{{- end }}

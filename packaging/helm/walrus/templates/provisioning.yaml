@@ -41,7 +41,7 @@ is outdated stops between them.
 {{- $name := include "walrus.name" . }}
 {{- $wanted := .Values.provisioning | default dict }}
 {{- $tls := include "walrus.tlsSecret" . }}
-{{- $asksApi := dig "checkReplicas" true .Values.AsMap }}
+{{- $asksApi := include "walrus.jobAsksApi" . }}
 {{- $job := "" }}
 {{- if or $wanted.topics $wanted.users $wanted.acls }}
 {{- $job = printf "%s-%s" $name (list .Values .Chart.Version | toJson | sha256sum | trunc 8) }}
