@@ -148,11 +148,15 @@ class ComposeTest(unittest.TestCase):
         expect_start(broker(1, volumes=volumes)).stop()  # The session of the first has not expired yet.
         expect_start(broker(1, volumes=volumes))
 
-    def test_a_broker_starts_without_its_zookeeper(self):
-        for server in "removed-service:2181", f"{GATEWAY}:2182":
-            broker = self.start("kafka", {"KAFKA_BROKER_ID": 0, "KAFKA_ZOOKEEPER_CONNECT": server})
-            broker.await_log("Kafka Server started")
-            self.assertIn(f"cannot tell whether another broker uses ZooKeeper: {server}", broker.log())
+    def test_a_broker_starts_if_its_zookeeper_was_removed(self):
+        broker = self.start("kafka", {"KAFKA_BROKER_ID": 0, "KAFKA_ZOOKEEPER_CONNECT": "removed-service:2181"})
+        broker.await_log("Kafka Server started")
+        self.assertIn("cannot tell whether another broker uses ZooKeeper: removed-service:2181", broker.log())
+
+    def test_no_new_broker_starts_while_its_zookeeper_is_down(self):
+        for broker in [self.start("kafka", {"KAFKA_BROKER_ID": number, "KAFKA_ZOOKEEPER_CONNECT": f"{GATEWAY}:2182"}) for number in (0, 1)]:
+            self.assertEqual(broker.process.wait(120), 2, broker.log())
+            self.assertIn(f"ZooKeeper is down ({GATEWAY}:2182", broker.log())
 
     def test_controllers_that_name_only_the_first_are_one_cluster(self):
         self.expect_one_cluster({"KAFKA_CFG_PROCESS_ROLES": "controller,broker", "KAFKA_CFG_LISTENERS": "A://:9092,CONTROLLER://:9093",
