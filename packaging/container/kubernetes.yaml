@@ -266,8 +266,13 @@ spec:
         params.status.?containerStatuses.orValue([]).exists(c, c.name == 'walrusd' && !c.ready &&
         [c.state, c.lastState].exists(s, s.?terminated.?exitCode.orValue(0) == 4 &&
         s.terminated.?message.orValue('').contains('was removed')))
+    - name: unused  # walrusd has refused its settings on an empty volume, and is not running now
+      expression: >-
+        params.status.?containerStatuses.orValue([]).exists(c, c.name == 'walrusd' && !has(c.state.running) &&
+        [has(c.state.terminated) ? c.state : c.lastState].exists(s, s.?terminated.?exitCode.orValue(0) == 2 &&
+        s.terminated.?message.orValue('').contains('the volume has no data yet')))
   validations:
-    - expression: variables.node <= object.spec.replicas || variables.removed
+    - expression: variables.node <= object.spec.replicas || variables.removed || variables.unused
       messageExpression: >-
         'drain and remove node ' + string(variables.node) + ' before you lower replicas: pod ' + params.metadata.name +
         ' may have a vote and records. ' + (oldObject == null ? '' :
