@@ -43,7 +43,7 @@
 {{- range list .commonLabels .podLabels }}
 {{- if hasKey (. | default dict) "app.kubernetes.io/name" }}{{ fail "the label app.kubernetes.io/name is the chart's to set" }}{{ end }}
 {{- end }}
-{{- $provisioning := .provisioning | default dict }}
+{{- $provisioning := pick (.provisioning | default dict) "topics" "users" "acls" }}
 {{- if and (or $provisioning.users $provisioning.acls) (not .users.adminSecret) }}
 {{- fail "provisioning.users and provisioning.acls need users.adminSecret" }}
 {{- end }}
