@@ -14,6 +14,16 @@
 
 namespace walrus::store {
 
+// libstdc++ 16 has changed the layout of std::move_only_function, so a program and a library from different sides of
+// that version corrupt each other's memory. The library defines only its own side's symbol, and they do not link.
+#if defined(_GLIBCXX_RELEASE) && _GLIBCXX_RELEASE >= 16
+extern "C" const char walrus_must_be_built_by_gcc_16_or_later_like_the_program;
+[[gnu::used]] static const char* const kAbi = &walrus_must_be_built_by_gcc_16_or_later_like_the_program;
+#else
+extern "C" const char walrus_must_be_built_by_gcc_15_or_earlier_like_the_program;
+[[gnu::used]] static const char* const kAbi = &walrus_must_be_built_by_gcc_15_or_earlier_like_the_program;
+#endif
+
 /// For programs to branch on. The numbers never change their meaning; new ones may be added.
 enum class ErrorCode : std::uint8_t {
   kInvalidArgument = 1,  ///< an invalid option, name or size; nothing was done

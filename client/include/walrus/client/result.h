@@ -18,6 +18,16 @@
 
 namespace walrus::client {
 
+// libstdc++ 16 has changed the layout of std::move_only_function, so a program and a library from different sides of
+// that version corrupt each other's memory. The library defines only its own side's symbol, and they do not link.
+#if defined(_GLIBCXX_RELEASE) && _GLIBCXX_RELEASE >= 16
+extern "C" const char walrus_must_be_built_by_gcc_16_or_later_like_the_program;
+[[gnu::used]] static const char* const kAbi = &walrus_must_be_built_by_gcc_16_or_later_like_the_program;
+#else
+extern "C" const char walrus_must_be_built_by_gcc_15_or_earlier_like_the_program;
+[[gnu::used]] static const char* const kAbi = &walrus_must_be_built_by_gcc_15_or_earlier_like_the_program;
+#endif
+
 enum class ErrorKind : std::uint8_t {
   kInvalidRequest,  ///< rejected by the client: malformed, or longer than the server accepts
   kCannotConnect,   ///< no address answered
