@@ -145,8 +145,8 @@ class Restores(DirectoryCase):
         def offsets(topic):
             return {each["group"].removesuffix(topic): each["offset"] for each in json.loads(client.ask(f"CURSORS {topic}"))}
 
-        def commit(topic, offset):
-            consumer = confluent_kafka.Consumer({"bootstrap.servers": f"127.0.0.1:{self.server.kafka_port}", "group.id": "kafka" + topic})
+        def commit(topic, offset, group="kafka"):
+            consumer = confluent_kafka.Consumer({"bootstrap.servers": f"127.0.0.1:{self.server.kafka_port}", "group.id": group + topic})
             consumer.commit(offsets=[confluent_kafka.TopicPartition(topic, 0, offset)], asynchronous=False)
             consumer.close()
 
@@ -163,12 +163,13 @@ class Restores(DirectoryCase):
             client.ask(f"COMMIT {topic} reader{topic} 18")
             client.ask(f"COMMIT {topic} _shared 18")
             commit(topic, 19)
+            commit(topic, 17, group="later")
             advice = self.restore(topic, "--at", before).stderr
             self.assertIn(f"group idle{topic} goes back from offset 17 to 3", advice)
-            self.assertEqual(offsets(topic), {"idle": 3, "reader": 18, "queue": 17, "_shared": 18, "kafka": 19})
+            self.assertEqual(offsets(topic), {"idle": 3, "reader": 18, "queue": 17, "_shared": 18, "kafka": 19, "later": 17})
             for command in re.findall("walrus-cli (group reset .*)", advice):
                 self.do(*shlex.split(command))
-            self.assertEqual(offsets(topic), {"idle": 3, "reader": 3, "queue": 3, "_shared": 3, "kafka": 3})
+            self.assertEqual(offsets(topic), {"idle": 3, "reader": 3, "queue": 3, "_shared": 3, "kafka": 3, "later": 0})
             client.ask(f"COMMIT {topic} idle{topic} 4")
             self.assertEqual(offsets(topic)["idle"], 4)
 

@@ -82,6 +82,17 @@ std::string restore_command(const admin::TopicRestore& request, std::string_view
                      with_later_records ? " --with-later-records" : "", shell_word(name), setting_words(settings));
 }
 
+/// The offsets of Kafka's groups in a checkpoint, by group and partition.
+using SavedOffsets = std::map<std::pair<std::string_view, std::uint64_t>, std::uint64_t>;
+
+SavedOffsets saved_offsets(const Snapshot& content) {
+  SavedOffsets offsets;
+  for (const Snapshot::ConsumerGroup& group : content.consumer_groups()) {
+    for (const auto& position : group.positions()) offsets[{group.name(), position.log()}] = position.offset();
+  }
+  return offsets;
+}
+
 /// The groups of one partition that was restored in place.
 struct RestoredGroups {
   const metadata::View& after;
@@ -113,17 +124,17 @@ struct RestoredGroups {
     }
   }
 
-  /// No trim moves their offsets, but their consumers do when they miss the records.
-  void tell_of_consumer_groups(const Snapshot& content, std::vector<std::string>& lines) const {
-    for (const Snapshot::ConsumerGroup& group : content.consumer_groups()) {
-      const metadata::ConsumerGroupPtr live = metadata::find_consumer_group(after, group.name());
-      const metadata::ConsumerPosition* const now = live ? live->positions.find(PartitionId(then.id())) : nullptr;
+  /// No trim moves their offsets, but their consumers do when they miss the records. A group that the checkpoint does
+  /// not know may have begun after the trim.
+  void tell_of_consumer_groups(const SavedOffsets& saved, const std::vector<std::string>& names,
+                               std::vector<std::string>& lines) const {
+    for (const std::string& name : names) {
+      const metadata::ConsumerGroupPtr live = metadata::find_consumer_group(after, name);
+      const metadata::ConsumerPosition* const now = live->positions.find(PartitionId(then.id()));
       if (now == nullptr || !now->has_offset() || now->offset < former_start) continue;
-      for (const Snapshot::ConsumerPosition& position : group.positions()) {
-        const Offset target(std::max(position.offset(), then.first_kept()));
-        if (position.log() != then.id() || target >= former_start) continue;
-        lines.push_back(not_moved(group.name(), "kafka", now->offset, target));
-      }
+      const auto known = saved.find({name, then.id()});
+      const Offset target(std::max(known == saved.end() ? 0 : known->second, then.first_kept()));
+      if (target < former_start) lines.push_back(not_moved(name, "kafka", now->offset, target));
     }
   }
 };
@@ -214,6 +225,8 @@ std::string aborted_transactions(const Snapshot& content) {
 }
 
 std::string RestoreAdvice::group_warnings(const Snapshot& content, const metadata::View& after) const {
+  const SavedOffsets saved = saved_offsets(content);
+  const std::vector<std::string> names = metadata::groups_in_topic(after, PartitionId(content.topics(0).id()));
   std::vector<std::string> lines;
   for (int i = 0; i < content.topics_size(); ++i) {
     const Snapshot::Topic& then = content.topics(i);
@@ -223,7 +236,7 @@ std::string RestoreAdvice::group_warnings(const Snapshot& content, const metadat
     const RestoredGroups groups{
         .after = after, .topic = request.topic, .then = then, .index = i, .former_start = before->start()};
     groups.tell_of_cursors(*now, lines);
-    groups.tell_of_consumer_groups(content, lines);
+    groups.tell_of_consumer_groups(saved, names, lines);
   }
   std::string text;
   for (std::size_t i = 0; i < std::min(lines.size(), kMaxInAdvice); ++i) text += "\n" + lines[i];
