@@ -232,6 +232,15 @@ std::uint64_t count_prepended(const Snapshot& content, const metadata::View& vie
   return count;
 }
 
+/// Whether a partition has dropped segments between two views, so that what was planned for the first leaves a gap.
+bool has_dropped_segments(const Snapshot& content, const metadata::View& before, const metadata::View& after) {
+  return std::ranges::any_of(content.topics(), [&](const Snapshot::Topic& partition) {
+    const metadata::PartitionPtr then = before.find_partition(PartitionId(partition.id()));
+    const metadata::PartitionPtr now = after.find_partition(PartitionId(partition.id()));
+    return then && now && then->segments.front().id != now->segments.front().id;
+  });
+}
+
 /// `existing` is the topic that is restored in place, or null.
 io::Flow<Result<std::string>> restore_from_checkpoint(const Context& context, metadata::ViewPtr view,
                                                       metadata::TopicPtr existing, const TopicRestore& request) {
@@ -271,7 +280,12 @@ io::Flow<Result<std::string>> restore_from_checkpoint(const Context& context, me
     const auto index = co_await download_index(context.bucket, *uploads.front());
     if (!index) co_return fail(index.error().code, "the topic's records cannot be read: " + index.error().message());
   }
-  WALRUS_CO_TRY(co_await propose_in_pieces(context, topic.SerializeAsString()));
+  const Status proposed = co_await propose_in_pieces(context, topic.SerializeAsString());
+  if (!proposed && proposed.error().code == ErrorCode::kConflict && existing &&
+      has_dropped_segments(content, *view, *context.metadata.view())) {
+    co_return fail(ErrorCode::kConflict, "a trim or the retention has deleted more segments meanwhile: try again");
+  }
+  WALRUS_CO_TRY(proposed);
   std::string reply = time + gathered.until;
   if (existing) reply += fmt::format(" prepended={}", count_prepended(content, *view));
   if (!existing) reply += fmt::format(" {}={}", was_compacted(content) ? "offsets" : "records", count_offsets(content));
