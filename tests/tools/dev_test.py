@@ -181,7 +181,7 @@ class TestOutput(InFolder):
         done = self.ctest("add_test(slow sleep 2)\nset_tests_properties(slow PROPERTIES DEPENDS quiet)")
         self.assertEqual(done.returncode, 0)
         self.assertRegex(done.stderr, r"\d+ of 21 tests in \d:\d\d")
-        self.assertRegex(done.stdout, r"Test project .*\n+100% tests passed, 0 tests failed out of 21\n+Total Test time.*\n\Z")
+        self.assertRegex(done.stdout, r"Test project .*\n+100% tests passed(, 0 tests failed)? out of 21\n+Total Test time.*\n\Z")
         self.assertNotIn("quiet", self.ctest("", "--repeat until-fail:2").stdout)
 
     def test_each_kind_of_failure_is_shown_with_its_output(self):

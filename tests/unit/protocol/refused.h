@@ -12,7 +12,7 @@ struct Refused {
   std::string text;
   std::string message;
 };
-inline void PrintTo(const Refused& row, std::ostream* out) { *out << '"' << row.text << '"'; }
+inline void PrintTo(const Refused& row, std::ostream* out) { *out << testing::PrintToString(std::string(row.text)); }
 
 inline std::string refusal(const std::string& text) {
   const auto request = parse_request(text);

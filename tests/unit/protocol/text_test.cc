@@ -21,7 +21,7 @@ struct Accepted {
   std::string_view topic;
   std::string_view payload;
 };
-void PrintTo(const Accepted& row, std::ostream* out) { *out << '"' << row.text << '"'; }
+void PrintTo(const Accepted& row, std::ostream* out) { *out << testing::PrintToString(std::string(row.text)); }
 
 class AcceptedRequest : public testing::TestWithParam<Accepted> {};
 TEST_P(AcceptedRequest, HasVerbTopicAndPayload) {
