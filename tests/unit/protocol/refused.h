@@ -1,6 +1,8 @@
 // A row in a table of invalid requests: a request, and the error that it is answered with.
 #pragma once
 
+#include <gtest/gtest.h>
+
 #include <ostream>
 #include <string>
 
@@ -12,7 +14,7 @@ struct Refused {
   std::string text;
   std::string message;
 };
-inline void PrintTo(const Refused& row, std::ostream* out) { *out << testing::PrintToString(std::string(row.text)); }
+inline void PrintTo(const Refused& row, std::ostream* out) { *out << testing::PrintToString(row.text); }
 
 inline std::string refusal(const std::string& text) {
   const auto request = parse_request(text);
