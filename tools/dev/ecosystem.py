@@ -29,7 +29,7 @@ PYTHON = "../python/venv/bin/python"  # with confluent-kafka, from the folder of
 PIP = (f"{sys.executable} -m venv venv", "venv/bin/pip install --quiet -r requirements.txt")
 APICURIO = "io.apicurio:apicurio-registry-app:3.3.3:tar.gz:all"
 OLD_JAVA = {"java-0.11": "0.11.0.3", "java-1.0": "1.0.2", "java-1.1": "1.1.1", "java-2.0": "2.0.1", "java-2.1": "2.1.1"}
-KEYCLOAK = "org.keycloak:keycloak-quarkus-dist:26.8.4:zip"
+KEYCLOAK = "org.keycloak:keycloak-quarkus-dist:26.7.3:zip"
 
 
 @dataclass(frozen=True)
