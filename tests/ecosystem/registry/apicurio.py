@@ -4,6 +4,7 @@ import contextlib
 import os
 import pathlib
 import re
+import shutil
 import socket
 import subprocess
 import urllib.request
@@ -31,7 +32,7 @@ def registry():
     settings = dict(re.findall(r"^export (APICURIO_\w+)=(\S+)", page, re.MULTILINE))
     settings |= {"QUARKUS_HTTP_HOST": "127.0.0.1", "QUARKUS_HTTP_PORT": str(port), "QUARKUS_MANAGEMENT_HOST": "127.0.0.1",
                  "QUARKUS_MANAGEMENT_PORT": "0"}
-    command = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-jar", "apicurio/quarkus-run.jar"]
+    command = [shutil.which("java"), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-jar", "apicurio/quarkus-run.jar"]
     url = f"http://127.0.0.1:{port}/apis/ccompat/v7"
 
     def has_read_its_journal():
