@@ -71,17 +71,45 @@ class Packages(InFolder):
         self.assertIn("libraft-dev 0.22.1\n", wanted)
         self.assertNotRegex(wanted, "rocksdb|spin|valgrind|tidy|format|flake8|mypy|gtest|python|kafka")
 
-    def test_another_system_is_told_the_way_in_two_lines(self):
-        for name in "bash", "env", "dirname", "awk", "cut", "tr", "uname", "cat":  # no dpkg-query: nothing is installed
-            (self.folder / name).symlink_to(shutil.which(name))
+
+class OtherSystems(InFolder):
+    """On a machine without dpkg-query, and with an engine that prints its arguments. tests/package/dev_container_test has a real one."""
+
+    def dev(self, *arguments, release='ID=fedora\nPRETTY_NAME="Fedora Linux 42"', **variables):
+        for name in "bash env dirname awk cut tr uname cat cksum grep mkdir realpath id".split():
+            if not (self.folder / name).exists():
+                (self.folder / name).symlink_to(shutil.which(name))
+        variables |= {"WALRUS_OS_RELEASE": str(self.write("os-release", release)), "WALRUS_BUILD_DIR": str(self.folder / "builds")}
+        return run(ROOT / "dev", *arguments, env={"PATH": str(self.folder)} | variables)
+
+    def engine(self, name, about, status=0):
+        self.write(name, f'#!/bin/sh\n[ "$1" != info ] || {{ echo "{about}"; exit {status}; }}\nprintf "<%s>" "$@"\n')
+
+    def test_without_an_engine_the_way_is_told_in_two_lines(self):
         systems = {'ID=ubuntu\nVERSION_ID="24.04"\nPRETTY_NAME="Ubuntu 24.04"': "Ubuntu 24.04",
-                   'ID=fedora\nVERSION_ID=42\nPRETTY_NAME="Fedora Linux 42"': "Fedora Linux 42",
-                   'ID=debian\nVERSION_ID="11"\nPRETTY_NAME="Debian 11"': "Debian 11", None: os.uname().sysname}
+                   'ID=debian\nVERSION_ID="11"\nPRETTY_NAME="Debian 11"': "Debian 11", "": "Linux"}
         for release, name in systems.items():
-            path = self.write("os-release", release) if release else self.folder / "none"
-            done = run(ROOT / "dev", "run", env={"PATH": str(self.folder), "WALRUS_OS_RELEASE": str(path)})
+            done = self.dev("run", release=release)
             self.assertEqual(done.returncode, 1)
-            self.assertRegex(done.stderr, rf"\Aerror: ./dev needs Debian 12 or 13.* {name}\n.*docker compose up.*\n\Z")
+            self.assertRegex(done.stderr, rf"\Aerror: .*this is {name}, .* needs Podman or Docker\n.*install one of them\n\Z")
+
+    def test_an_engine_that_does_not_work_is_named_with_its_reason(self):
+        self.engine("docker", "ERROR: permission denied", 1)
+        self.assertIn("docker does not work: ERROR: permission denied", self.dev("run").stderr)
+
+    def test_arguments_variables_and_folders_reach_the_container(self):
+        self.engine("podman", "Cannot connect", 125)
+        self.engine("docker", "Server")
+        said = self.dev("test", "a b|c", WALRUS_JOBS="1").stdout
+        self.assertRegex(said, r"<localhost/walrus-dev:all-\d+><./dev><test><a b\|c>$")
+        for words in "<--env><WALRUS_JOBS>", f"<{self.folder}/builds:{self.folder}/builds>", f"<{ROOT}:{ROOT}>":
+            self.assertIn(words, said)
+        self.assertIn("walrus-dev:run-", self.dev("run").stdout)
+
+    def test_files_belong_to_the_user_with_each_kind_of_engine(self):
+        for about, is_rootless in ("  rootless: true", True), ("  rootless: false", False), ("  rootless\n  cgroupns", True), ("", False):
+            self.engine("podman", about)
+            self.assertEqual(f"<--user><{os.getuid()}:{os.getgid()}>" not in self.dev("run").stdout, is_rootless, about)
 
 
 class Images(unittest.TestCase):

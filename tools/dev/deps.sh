@@ -28,11 +28,7 @@ missing_packages() {
 
 as_root() {
   local sudo=()
-  if [ "$(id -u)" -ne 0 ]; then
-    command -v sudo >/dev/null || fail "installing packages needs root, and there is no sudo" \
-      "as root: apt-get install --no-install-recommends …   (the list is tools/dependencies.txt)"
-    sudo=(sudo)
-  fi
+  [ "$(id -u)" -eq 0 ] || sudo=(sudo)
   "${sudo[@]}" "$@" >&2
 }
 
@@ -102,23 +98,26 @@ install_versioned() {
 # has_packages <group…>. Where ./dev does not look for packages, it takes them for installed.
 has_packages() { [ "${WALRUS_NO_DEPS:-}" = 1 ] || [ -z "$(missing_packages "$@")" ]; }
 
-# Ends ./dev on a system whose packages it cannot install. It runs in the bash 3.2 of macOS, too.
-require_debian() {
+# Prints why ./dev cannot install packages here, or nothing. It runs in the bash 3.2 of macOS, too.
+obstacle_to_installing() {
   local ID='' VERSION_ID='' PRETTY_NAME='' release=${WALRUS_OS_RELEASE:-/etc/os-release}
   # shellcheck source=/dev/null
   [ ! -f "$release" ] || source "$release"
-  if [ "$ID" = debian ] && [ "${VERSION_ID:-12}" -ge 12 ]; then return; fi
-  fail "./dev needs Debian 12 or 13, whose packages it installs (tools/dependencies.txt); this is ${PRETTY_NAME:-$(uname -s)}" \
-    "on any system with Docker, 'docker compose up' builds Walrus and starts three nodes, for Kafka clients on 127.0.0.1:9092"
+  if [ "$ID" != debian ] || [ "${VERSION_ID:-12}" -lt 12 ]; then
+    printf 'this is %s, and not Debian 12 or 13' "${PRETTY_NAME:-$(uname -s)}"
+  elif [ "$(id -u)" -ne 0 ] && ! command -v sudo >/dev/null; then
+    printf 'that needs root, and there is no sudo'
+  fi
 }
 
 # ensure_deps <group…>
 ensure_deps() {
   [ "${WALRUS_NO_DEPS:-}" != 1 ] || return 0
-  local missing
+  local missing obstacle
   missing=$(missing_packages "$@")
   [ -n "$missing" ] || return 0
-  require_debian
+  obstacle=$(obstacle_to_installing)
+  [ -z "$obstacle" ] || fail "./dev cannot install packages here ($obstacle)" "missing: $(cut -d' ' -f1 <<<"$missing" | tr '\n' ' ')"
   say "installing missing packages: $(cut -d' ' -f1 <<<"$missing" | tr '\n' ' ')"
   apt_get update
   local names version name plain=() versioned=()

@@ -29,6 +29,7 @@ try_packages() {
   step "three containers" "$tests/container_test" "$BUILD_ROOT"
   step "the image under Testcontainers, in Kafka's Compose files and in the Helm chart" "$tests/image_test" "$BUILD_ROOT"
   step "the image from source, and its Compose file" "$tests/source_image_test" "$BUILD_ROOT"
+  step "the README in the development container" "$tests/dev_container_test" "$BUILD_ROOT"
   step "the libraries from git" "$tests/from_git_test" "$BUILD_ROOT"
 }
 
