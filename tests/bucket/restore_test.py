@@ -5,6 +5,7 @@ import re
 import shlex
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import confluent_kafka
 from bucket_case import DirectoryCase, kcat, put, slowly
@@ -172,6 +173,19 @@ class Restores(DirectoryCase):
             self.assertEqual(offsets(topic), {"idle": 3, "reader": 3, "queue": 3, "_shared": 3, "kafka": 3, "later": 0})
             client.ask(f"COMMIT {topic} idle{topic} 4")
             self.assertEqual(offsets(topic)["idle"], 4)
+
+    def test_a_restore_that_races_with_trims_succeeds_or_says_what_to_do(self):
+        put(self.server, "t", range(100))
+        before = self.checkpoint()
+        with ThreadPoolExecutor() as pool:
+            trims = pool.submit(lambda: [self.do("topic", "trim", "t", "--before", str(end), "--yes") for end in range(5, 100, 2)])
+            while not trims.done():
+                done = self.try_cli(self.server, "topic", "restore", "t", "--at", before)
+                self.assertRegex(done.stdout + done.stderr, "restored|nothing was trimmed|meanwhile: try again")
+            trims.result()
+        self.do("topic", "trim", "t", "--before", "99", "--yes")
+        self.restore("t", "--at", before)
+        self.assertEqual(Client([self.server]).values("t"), list(range(100)))
 
     def test_a_loss_long_before_the_deletion_is_told(self):
         put(self.server, "t", range(20))
