@@ -113,12 +113,13 @@ obstacle_to_installing() {
 # ensure_deps <group…>
 ensure_deps() {
   [ "${WALRUS_NO_DEPS:-}" != 1 ] || return 0
-  local missing obstacle
+  local missing listed obstacle
   missing=$(missing_packages "$@")
   [ -n "$missing" ] || return 0
+  listed=$(cut -d' ' -f1 <<<"$missing" | tr '\n' ' ')
   obstacle=$(obstacle_to_installing)
-  [ -z "$obstacle" ] || fail "./dev cannot install packages here ($obstacle)" "missing: $(cut -d' ' -f1 <<<"$missing" | tr '\n' ' ')"
-  say "installing missing packages: $(cut -d' ' -f1 <<<"$missing" | tr '\n' ' ')"
+  [ -z "$obstacle" ] || fail "./dev cannot install packages here ($obstacle)" "missing: $listed"
+  say "installing missing packages: $listed"
   apt_get update
   local names version name plain=() versioned=()
   while read -r names version; do
