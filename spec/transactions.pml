@@ -88,7 +88,7 @@ byte offset_in[TRANSACTIONS + 1];
 byte highest_stable;
 bool replaced;
 
-hidden byte s, t, o, stable, lowest, ok, dropped;
+hidden byte s, txn, o, stable, lowest, ok, dropped;
 
 #define OPEN (serial > 0 && outcome[serial] == 0)
 #define LISTED(x, at) (added_at[x] <= at && marked_at[x] > at)
@@ -333,11 +333,11 @@ inline write_marker() {
   atomic {
     loaded && OLDEST != 0 && decided_at[OLDEST] <= view ->
     d_step {
-      t = OLDEST;
-      for (o : 0 .. LONGEST - 1) { HOLDS(T3, marker[o] < t) };
-      HOLDS(T3, written == 0 || batch[written - 1] == 0 || batch_in[batch[written - 1]] == t);
-      marker[written] = t;
-      marker_at[t] = written;
+      txn = OLDEST;
+      for (o : 0 .. LONGEST - 1) { HOLDS(T3, marker[o] < txn) };
+      HOLDS(T3, written == 0 || batch[written - 1] == 0 || batch_in[batch[written - 1]] == txn);
+      marker[written] = txn;
+      marker_at[txn] = written;
       written++
     }
   }
@@ -350,7 +350,7 @@ inline replicate() {
 
 /* implemented by: transactions/participant.cc, report_markers() */
 inline report_marker() {
-  atomic { TO_REPORT != 0 -> d_step { t = TO_REPORT; index++; marked_at[t] = index; read() } }
+  atomic { TO_REPORT != 0 -> d_step { txn = TO_REPORT; index++; marked_at[txn] = index; read() } }
 }
 
 /* The environment: the segment is sealed. The next leader's view has the seal, and so all that came before it. */
@@ -377,14 +377,14 @@ inline load() {
     !loaded ->
     d_step {
       find_floor(view);
-      t = NEVER;
+      txn = NEVER;
       for (o : lowest .. written - 1) {
         if
-        :: marker[o] != 0 -> marker_at[marker[o]] = o; first[marker[o]] = t; t = NEVER
-        :: else -> LOWER(t, o)
+        :: marker[o] != 0 -> marker_at[marker[o]] = o; first[marker[o]] = txn; txn = NEVER
+        :: else -> LOWER(txn, o)
         fi
       };
-      first[OLDEST] = t;
+      first[OLDEST] = txn;
       loaded = true;
       read()
     }
