@@ -174,6 +174,30 @@ class Restores(DirectoryCase):
             client.ask(f"COMMIT {topic} idle{topic} 4")
             self.assertEqual(offsets(topic)["idle"], 4)
 
+    def test_each_group_gets_one_command_for_all_its_partitions(self):
+        self.do("topic", "create", "wide", "-p", "24", "segment_entries=5")
+        for partition in range(24):
+            put(self.server, f"wide#{partition}", range(12))
+        groups = {"all": range(24), "two": (3, 23)} | {f"last-{number}": (23,) for number in range(25)}
+
+        def commit(offset):
+            for group, partitions in groups.items():
+                self.do("group", "reset", group, "--kind", "kafka", "--topic", "wide", "--to", ",".join(f"{each}:{offset}" for each in partitions))
+
+        commit(2)
+        before = self.checkpoint()
+        self.do("topic", "trim", "wide", "--before", "10", "--yes")
+        commit(11)
+        commands = re.findall("walrus-cli (group reset .*)", self.restore("wide", "--at", before).stderr)
+        self.assertEqual(len(commands), len(groups))
+        for command in commands:
+            self.do(*shlex.split(command))
+        for group, partitions in groups.items():
+            consumer = confluent_kafka.Consumer({"bootstrap.servers": f"127.0.0.1:{self.server.kafka_port}", "group.id": group})
+            committed = consumer.committed([confluent_kafka.TopicPartition("wide", each) for each in range(24)], timeout=30)
+            consumer.close()
+            self.assertEqual({each.partition: each.offset for each in committed if each.offset >= 0}, dict.fromkeys(partitions, 2))
+
     def test_a_restore_that_races_with_trims_succeeds_or_says_what_to_do(self):
         put(self.server, "t", range(100))
         before = self.checkpoint()

@@ -23,6 +23,8 @@ using metadata::Snapshot;
 using metadata::TopicConfigs;
 
 constexpr std::size_t kMaxInAdvice = 20;
+/// Of the lines about groups. The line that passes it is still complete.
+constexpr std::size_t kMaxGroupAdviceBytes = std::size_t{256} << 10;
 
 std::string shell_word(std::string_view text) {
   const auto is_plain = [](char c) {
@@ -93,50 +95,104 @@ SavedOffsets saved_offsets(const Snapshot& content) {
   return offsets;
 }
 
-/// The groups of one partition that was restored in place.
-struct RestoredGroups {
-  const metadata::View& after;
-  const std::string& topic;
-  const Snapshot::Topic& then;
-  int index = 0;
-  Offset former_start;
-
-  std::string not_moved(const std::string& name, std::string_view kind, Offset now, Offset target) const {
-    return fmt::format(
-        "group {} stays at offset {} of partition {}, and may have skipped the offsets {} to {}. To read from there "
-        "again: walrus-cli group reset {} --kind {} --topic {} -p {} --to {}",
-        name, now, index, target, former_start.value() - 1, shell_word(name), kind, shell_word(topic), index, target);
+/// What a restore in place means for the groups of its topic.
+class RestoredGroups {
+ public:
+  RestoredGroups(const Snapshot& content, const metadata::View& before, const metadata::View& after) {
+    const SavedOffsets saved = saved_offsets(content);
+    const std::vector<std::string> names = metadata::groups_in_topic(after, PartitionId(content.topics(0).id()));
+    for (int i = 0; i < content.topics_size(); ++i) {
+      const Snapshot::Topic& then = content.topics(i);
+      const metadata::PartitionPtr trimmed = before.find_partition(PartitionId(then.id()));
+      const metadata::PartitionPtr now = after.find_partition(PartitionId(then.id()));
+      if (!trimmed || !now || now->start() >= trimmed->start()) continue;
+      const Partition partition{.then = then, .index = i, .former_start = trimmed->start()};
+      add_cursors(partition, *now, after);
+      add_consumer_groups(partition, saved, names, after);
+    }
   }
 
-  void tell_of_cursors(const metadata::PartitionInfo& partition, std::vector<std::string>& lines) const {
+  /// One line for each group, those first that need a command.
+  std::vector<std::string> lines(std::string_view topic) const {
+    std::vector<std::string> all;
+    for (const auto& [group, moves] : not_moved_) {
+      all.push_back(fmt::format(
+          "group {} stays where it is, and may have skipped restored records in {}. To read from there again: "
+          "walrus-cli group reset {} --kind {} --topic {} --to {}",
+          group.first, partitions_text(moves), shell_word(group.first), group.second, shell_word(topic),
+          offsets_text(moves)));
+    }
+    for (const auto& [name, moves] : moved_) {
+      std::vector<std::string> parts;
+      for (const Move& move : moves) {
+        parts.push_back(fmt::format("from offset {} to {} of partition {}", move.from, move.to, move.partition));
+      }
+      all.push_back(fmt::format("group {} goes back {}, as in the checkpoint", name, short_list(parts)));
+    }
+    return all;
+  }
+
+ private:
+  struct Partition {
+    const Snapshot::Topic& then;
+    int index = 0;
+    Offset former_start;
+  };
+
+  /// The offsets from `to` up to `from` were restored, and the group had not read them at the checkpoint.
+  struct Move {
+    int partition = 0;
+    Offset from;
+    Offset to;
+  };
+  using Moves = std::vector<Move>;
+
+  static std::string partitions_text(const Moves& moves) {
+    if (moves.size() > 1) return fmt::format("{} partitions", moves.size());
+    return fmt::format("partition {}, at the offsets {} to {}", moves[0].partition, moves[0].to,
+                       moves[0].from.value() - 1);
+  }
+
+  static std::string offsets_text(const Moves& moves) {
+    std::string text;
+    for (const Move& move : moves) text += fmt::format("{}{}:{}", text.empty() ? "" : ",", move.partition, move.to);
+    return text;
+  }
+
+  void add_cursors(const Partition& partition, const metadata::PartitionInfo& now, const metadata::View& after) {
     std::map<std::string, Offset> offsets;
-    for (const Snapshot::Group& group : then.groups()) offsets[group.name()] = Offset(group.offset());
-    for (const auto& [name, cursor] : *after.groups(partition)) {
+    for (const Snapshot::Group& group : partition.then.groups()) offsets[group.name()] = Offset(group.offset());
+    for (const auto& [name, cursor] : *after.groups(now)) {
       if (name == metadata::kSharedGroup && cursor.active_minutes == 0) continue;
       const auto known = offsets.find(name);
-      const Offset target = known == offsets.end() ? partition.start() : std::max(known->second, partition.start());
-      if (cursor.offset < former_start) {
-        lines.push_back(fmt::format("group {} goes back from offset {} to {} of partition {}, as in the checkpoint",
-                                    name, former_start, cursor.offset, index));
-      } else if (target < former_start) {
-        lines.push_back(not_moved(name, "cursor", cursor.offset, target));
+      const Offset target = known == offsets.end() ? now.start() : std::max(known->second, now.start());
+      if (cursor.offset < partition.former_start) {
+        moved_[name].push_back({partition.index, partition.former_start, cursor.offset});
+      } else if (target < partition.former_start) {
+        not_moved_[{name, "cursor"}].push_back({partition.index, partition.former_start, target});
       }
     }
   }
 
-  /// No trim moves their offsets, but their consumers do when they miss the records. A group that the checkpoint does
-  /// not know may have begun after the trim.
-  void tell_of_consumer_groups(const SavedOffsets& saved, const std::vector<std::string>& names,
-                               std::vector<std::string>& lines) const {
+  /// No trim moves the offsets of Kafka's groups, but their consumers do when they miss the records. A group that the
+  /// checkpoint does not know may have begun after the trim.
+  void add_consumer_groups(const Partition& partition, const SavedOffsets& saved, const std::vector<std::string>& names,
+                           const metadata::View& after) {
+    const Snapshot::Topic& then = partition.then;
     for (const std::string& name : names) {
       const metadata::ConsumerGroupPtr live = metadata::find_consumer_group(after, name);
       const metadata::ConsumerPosition* const now = live->positions.find(PartitionId(then.id()));
-      if (now == nullptr || !now->has_offset() || now->offset < former_start) continue;
+      if (now == nullptr || !now->has_offset() || now->offset < partition.former_start) continue;
       const auto known = saved.find({name, then.id()});
       const Offset target(std::max(known == saved.end() ? 0 : known->second, then.first_kept()));
-      if (target < former_start) lines.push_back(not_moved(name, "kafka", now->offset, target));
+      if (target < partition.former_start) {
+        not_moved_[{name, "kafka"}].push_back({partition.index, partition.former_start, target});
+      }
     }
   }
+
+  std::map<std::pair<std::string, std::string_view>, Moves> not_moved_;  ///< by the group's name and kind
+  std::map<std::string, Moves> moved_;
 };
 
 }  // namespace
@@ -225,24 +281,17 @@ std::string aborted_transactions(const Snapshot& content) {
 }
 
 std::string RestoreAdvice::group_warnings(const Snapshot& content, const metadata::View& after) const {
-  const SavedOffsets saved = saved_offsets(content);
-  const std::vector<std::string> names = metadata::groups_in_topic(after, PartitionId(content.topics(0).id()));
-  std::vector<std::string> lines;
-  for (int i = 0; i < content.topics_size(); ++i) {
-    const Snapshot::Topic& then = content.topics(i);
-    const metadata::PartitionPtr before = view.find_partition(PartitionId(then.id()));
-    const metadata::PartitionPtr now = after.find_partition(PartitionId(then.id()));
-    if (!before || !now || now->start() >= before->start()) continue;
-    const RestoredGroups groups{
-        .after = after, .topic = request.topic, .then = then, .index = i, .former_start = before->start()};
-    groups.tell_of_cursors(*now, lines);
-    groups.tell_of_consumer_groups(saved, names, lines);
-  }
+  const std::vector<std::string> lines = RestoredGroups(content, view, after).lines(request.topic);
   std::string text;
-  for (std::size_t i = 0; i < std::min(lines.size(), kMaxInAdvice); ++i) text += "\n" + lines[i];
-  if (lines.size() <= kMaxInAdvice) return text;
-  return fmt::format("{}\n{} more offsets of groups went back, or may be past restored records. To see them: {}", text,
-                     lines.size() - kMaxInAdvice, topic_command("describe", request.topic));
+  std::size_t told = 0;
+  while (told < lines.size() && text.size() < kMaxGroupAdviceBytes) text += "\n" + lines[told++];
+  if (told == lines.size()) return text;
+  const std::string topic = shell_word(request.topic);
+  return fmt::format(
+      "{}\n{} more groups went back, or may have skipped restored records. To see all groups: walrus-cli group list "
+      "{}. "
+      "One reads everything again after group reset GROUP --topic {} --to earliest",
+      text, lines.size() - told, topic, topic);
 }
 
 std::string gap_between(const Snapshot& earlier, const Snapshot& later) {

@@ -201,7 +201,7 @@ Status keep_trimmed(Snapshot& content, const metadata::View& view) {
     any = any || Offset(then.first_kept()) < now->start();
     if (Offset(then.restored_end()) < front.base) {
       return needs_new_name(fmt::format("the checkpoint has {} up to offset {}, and it begins at {} now", then.name(),
-                                        then.restored_end(), front.base));
+                                        then.restored_end(), now->start()));
     }
     if (has_unfinished_before(content, then.id(), front.id)) {
       return needs_new_name(

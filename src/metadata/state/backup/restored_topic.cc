@@ -131,7 +131,9 @@ Status adopt_transactions(Draft& draft, Version index, NewIds& ids, Snapshot& co
     for (Snapshot::Transaction& transaction : *id.mutable_unfinished()) {
       if (live && live->open() != nullptr && live->serial == transaction.serial()) {
         return fail(ErrorCode::kRefused,
-                    fmt::format("the transaction of {} is still open: try again when it has ended", *live->name));
+                    fmt::format("the transaction of {} is still open: try again when it has ended. To include its "
+                                "records, first run walrus-cli bucket checkpoint",
+                                *live->name));
       }
       for (std::uint64_t& partition : *transaction.mutable_partitions()) partition = ids[partition];
     }
