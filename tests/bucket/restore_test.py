@@ -179,10 +179,14 @@ class Restores(DirectoryCase):
         for partition in range(24):
             put(self.server, f"wide#{partition}", range(12))
         groups = {"all": range(24), "two": (3, 23)} | {f"last-{number}": (23,) for number in range(25)}
+        consumers = {group: confluent_kafka.Consumer({"bootstrap.servers": f"127.0.0.1:{self.server.kafka_port}", "group.id": group})
+                     for group in groups}
+        for consumer in consumers.values():
+            self.addCleanup(consumer.close)
 
         def commit(offset):
             for group, partitions in groups.items():
-                self.do("group", "reset", group, "--kind", "kafka", "--topic", "wide", "--to", ",".join(f"{each}:{offset}" for each in partitions))
+                consumers[group].commit(offsets=[confluent_kafka.TopicPartition("wide", each, offset) for each in partitions], asynchronous=False)
 
         commit(2)
         before = self.checkpoint()
@@ -193,9 +197,7 @@ class Restores(DirectoryCase):
         for command in commands:
             self.do(*shlex.split(command))
         for group, partitions in groups.items():
-            consumer = confluent_kafka.Consumer({"bootstrap.servers": f"127.0.0.1:{self.server.kafka_port}", "group.id": group})
-            committed = consumer.committed([confluent_kafka.TopicPartition("wide", each) for each in range(24)], timeout=30)
-            consumer.close()
+            committed = consumers[group].committed([confluent_kafka.TopicPartition("wide", each) for each in range(24)], timeout=30)
             self.assertEqual({each.partition: each.offset for each in committed if each.offset >= 0}, dict.fromkeys(partitions, 2))
 
     def test_a_restore_that_races_with_trims_succeeds_or_says_what_to_do(self):
