@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <optional>
 
 #include "base/partition_id.h"
 #include "io/stored_file.h"
@@ -17,26 +18,30 @@ Status NodePromises::load(const std::map<std::uint64_t, wal::PromiseFiles>& witn
   WALRUS_ASSIGN(const auto keys, list_segments(disk_, directory_));
   for (const SegmentKey key : keys) note(key);
   std::optional<std::uint32_t> crc;
-  std::map<std::uint64_t, bool> shards;  // whether each must have a file
+  std::map<std::uint64_t, wal::PromiseFiles> shards = witnessed;
   for (const auto& [shard, files] : witnessed) {
     if (files.node_crc) crc = files.node_crc;
     if (files.has_lost_records) table_.lose_records();  // in case the node's file is lost, too
-    shards[shard] = files.has_shard_file;
   }
-  WALRUS_TRY(take(layout::node_promises(directory_), crc.has_value(), crc));
+  const auto has_other_crc = [crc](const PromiseTable&, std::uint32_t found) { return crc && *crc != found; };
+  WALRUS_TRY(take(layout::node_promises(directory_), crc.has_value(), has_other_crc));
   saved_ = table_;
   WALRUS_ASSIGN(const auto names, disk_.list(directory_));
   for (const std::string& name : names) {
-    if (const auto shard = layout::parse_shard(name)) shards.try_emplace(*shard, false);
+    if (const auto shard = layout::parse_shard(name)) shards.try_emplace(*shard);
   }
-  for (const auto& [shard, must_exist] : shards) {
-    WALRUS_TRY(take(layout::shard_promises(directory_, shard), must_exist, std::nullopt));
+  for (const auto& [shard, files] : shards) {
+    const auto is_older = [&files](const PromiseTable& table, std::uint32_t) {
+      return files.is_newer_than(table.written_at());
+    };
+    WALRUS_TRY(take(layout::shard_promises(directory_, shard), files.has_shard_file, is_older));
   }
   for (const auto& [key, epoch] : table_.entries()) note(key, epoch);
   return {};
 }
 
-Status NodePromises::take(const std::string& path, bool must_exist, std::optional<std::uint32_t> crc) {
+Status NodePromises::take(const std::string& path, bool must_exist,
+                          const std::function<bool(const PromiseTable&, std::uint32_t crc)>& is_outdated) {
   const auto read = io::read_stored_file(disk_, path);
   if (!read) {
     const bool is_missing = read.error().code == ErrorCode::kNotFound;
@@ -49,7 +54,7 @@ Status NodePromises::take(const std::string& path, bool must_exist, std::optiona
   }
   const std::string& bytes = *read;
   auto table = PromiseTable::decode(bytes);
-  if (table && crc && *crc != PromiseTable::crc_of(bytes)) {
+  if (table && is_outdated(*table, PromiseTable::crc_of(bytes))) {
     table = fail(ErrorCode::kCorrupt, "it is not the file that the last start has left");
   }
   if (table) {

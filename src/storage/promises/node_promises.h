@@ -6,14 +6,14 @@
 // file has its content, and before the shard's WAL is emptied.
 //
 // Failure: a file that cannot be read is moved to quarantine/, and its promises count as lost. They also count as lost
-// if a shard's witness names a file that is missing, or whose CRC is not the one in the witness.
+// if a shard's witness names a file that is missing, or a newer one than the file that is there.
 //
 // Blocking; any one thread.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
-#include <optional>
 #include <string>
 
 #include "io/file.h"
@@ -46,7 +46,9 @@ class NodePromises {
   Status drop_shard(std::uint64_t shard);
 
  private:
-  Status take(const std::string& path, bool must_exist, std::optional<std::uint32_t> crc);
+  /// `is_outdated` is asked about an intact file.
+  Status take(const std::string& path, bool must_exist,
+              const std::function<bool(const PromiseTable&, std::uint32_t crc)>& is_outdated);
 
   io::Disk& disk_;
   const std::string& directory_;

@@ -47,7 +47,7 @@ std::string PromiseTable::encode() const {
   append_little<std::uint32_t>(bytes, kPromisesMagic);
   append_little<std::uint32_t>(bytes, kFormat);
   append_little<std::uint64_t>(bytes, (has_lost() ? kFlagLost : 0) | (lost_records_ ? kFlagLostRecords : 0));
-  append_little<std::uint64_t>(bytes, lost_through_.value_or(PartitionId()).value());
+  append_little<std::uint64_t>(bytes, has_lost() ? lost_through_->value() : written_at_);
   append_little<std::uint64_t>(bytes, entries_.size());
   for (const auto& [key, epoch] : entries_) {
     append_little<std::uint64_t>(bytes, key.partition.value());
@@ -81,6 +81,8 @@ Result<PromiseTable> PromiseTable::decode(std::string_view bytes) {
   PromiseTable table;
   if ((load_little<std::uint64_t>(at + 8) & kFlagLost) != 0) {
     table.lost_through_ = PartitionId(load_little<std::uint64_t>(at + 16));
+  } else {
+    table.written_at_ = load_little<std::uint64_t>(at + 16);
   }
   table.lost_records_ = (load_little<std::uint64_t>(at + 8) & kFlagLostRecords) != 0;
   at += kHeaderBytes;

@@ -44,6 +44,9 @@ class PromiseTable {
   /// Groups of a WAL are lost: any segment that was open then may lack records.
   void lose_records() { lost_records_ = true; }
   bool has_lost_records() const { return lost_records_; }
+  /// Of a shard's file: the first WAL file that was still in use when it was written. 0 if that is not known.
+  std::uint64_t written_at() const { return written_at_; }
+  void set_written_at(std::uint64_t wal_file) { written_at_ = wal_file; }
   /// Entries of `newer` replace those of this table.
   void merge(const PromiseTable& newer);
   /// Drops entries of removed segments that are not needed any more.
@@ -66,6 +69,7 @@ class PromiseTable {
   std::map<SegmentKey, Epoch> entries_;
   std::optional<PartitionId> lost_through_;
   bool lost_records_ = false;
+  std::uint64_t written_at_ = 0;
 };
 
 }  // namespace walrus::storage

@@ -29,6 +29,7 @@ Status ShardPromises::open() {
   WALRUS_ASSIGN(files_.node_crc, read_table(disk_, node_path_, node_));
   WALRUS_ASSIGN(const auto shard_crc, read_table(disk_, shard_path_, changed_));
   files_.has_shard_file = shard_crc.has_value();
+  files_.shard_written_at = changed_.written_at();
   files_.has_lost_records = node_.has_lost_records();
   return {};
 }
@@ -56,8 +57,10 @@ bool ShardPromises::remove(SegmentKey key) {
 
 Status ShardPromises::before_release(std::uint64_t below) {
   if (!first_unsaved_ || *first_unsaved_ >= below) return {};
+  changed_.set_written_at(below);
   WALRUS_TRY(disk_.replace_file(shard_path_, changed_.encode()));
   files_.has_shard_file = true;
+  files_.shard_written_at = below;
   first_unsaved_.reset();
   return {};
 }

@@ -14,14 +14,21 @@ constexpr std::uint32_t kWitnessUnsynced = 1;
 constexpr std::uint32_t kWitnessNodePromises = 2;
 constexpr std::uint32_t kWitnessShardPromises = 4;
 constexpr std::uint32_t kWitnessLostRecords = 8;
+constexpr unsigned kWrittenAtShift = 8;  // the upper bits of the flags
+constexpr std::uint64_t kWrittenAtRange = std::uint64_t{1} << (32 - kWrittenAtShift);
 constexpr std::size_t kWitnessHeadBytes = 40;
 constexpr std::size_t kWitnessFileBytes = 24;
 static_assert(kWitnessHeadBytes + Witness::kMaxFiles * kWitnessFileBytes <= io::WitnessFile::kMaxContentBytes);
 
 }  // namespace
 
+bool PromiseFiles::is_newer_than(std::uint64_t written_at) const {
+  const std::uint64_t ahead = (shard_written_at - written_at) % kWrittenAtRange;
+  return shard_written_at != 0 && ahead > 0 && ahead < kWrittenAtRange / 2;
+}
+
 std::string encode_witness(const Witness& witness) {
-  std::uint32_t flags = 0;
+  auto flags = static_cast<std::uint32_t>(witness.promises.shard_written_at << kWrittenAtShift);
   if (witness.checkpoint.unsynced) flags |= kWitnessUnsynced;
   if (witness.promises.node_crc) flags |= kWitnessNodePromises;
   if (witness.promises.has_shard_file) flags |= kWitnessShardPromises;
@@ -55,6 +62,7 @@ Result<Witness> decode_witness(std::string_view bytes) {
   if ((flags & kWitnessNodePromises) != 0) witness.promises.node_crc = load_little<std::uint32_t>(bytes.data() + 4);
   witness.promises.has_shard_file = (flags & kWitnessShardPromises) != 0;
   witness.promises.has_lost_records = (flags & kWitnessLostRecords) != 0;
+  witness.promises.shard_written_at = flags >> kWrittenAtShift;
   for (std::size_t at = kWitnessHeadBytes; at < bytes.size(); at += kWitnessFileBytes) {
     witness.files.push_back({.slot = number_at(at), .number = number_at(at + 8), .bytes = number_at(at + 16)});
   }

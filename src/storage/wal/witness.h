@@ -19,6 +19,11 @@ struct PromiseFiles {
   std::optional<std::uint32_t> node_crc = {};  ///< nothing: the node has no file
   bool has_shard_file = false;
   bool has_lost_records = false;  ///< the node's file says so
+  /// PromiseTable::written_at() of the shard's file. A witness keeps its lower 24 bits; 0 means not known.
+  std::uint64_t shard_written_at = 0;
+
+  /// Whether a shard's file with this written_at() is an older one. A newer one is no fault: the witness follows it.
+  bool is_newer_than(std::uint64_t written_at) const;
 
   friend bool operator==(const PromiseFiles&, const PromiseFiles&) = default;
 };

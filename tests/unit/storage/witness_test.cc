@@ -27,6 +27,18 @@ TEST(WitnessFormat, HasItsGoldenBytesAndReadsBack) {
   EXPECT_EQ(wal::encode_witness(wal::read_witness(*sim.disk, kNode, 0).value().value()), wal::encode_witness(witness));
 }
 
+TEST(WitnessFormat, OrdersTheFilesOfPromisesAlsoWhereTheirNumberWraps) {
+  constexpr std::uint64_t kNumber = 0x3000002;
+  const std::string bytes =
+      wal::encode_witness({.checkpoint = {}, .promises = {.has_shard_file = true, .shard_written_at = kNumber}});
+  EXPECT_EQ(bytes.substr(0, 4), std::string("\x04\x02\x00\x00", 4));
+  const wal::PromiseFiles files = wal::decode_witness(bytes).value().promises;
+  EXPECT_TRUE(files.is_newer_than(kNumber - 5));
+  EXPECT_FALSE(files.is_newer_than(kNumber));
+  EXPECT_FALSE(files.is_newer_than(kNumber + 5));
+  EXPECT_FALSE(wal::PromiseFiles().is_newer_than(kNumber - 5));
+}
+
 TEST(WitnessFormat, TheOlderBlockCountsWhenTheNewerIsTorn) {
   SimStore sim(1);
   const std::string path = layout::shard_witness(kNode, 0);
