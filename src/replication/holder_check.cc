@@ -41,7 +41,8 @@ io::Flow<Status> check_source(io::Loop& loop, SealedSegment segment, SegmentSour
 }
 
 io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, NodeId holder, storage::SegmentKey key,
-                                                     Offset from, std::uint64_t version, bool uncached) {
+                                                     Offset from, std::uint64_t version, bool uncached,
+                                                     io::Duration timeout) {
   peer::Fetch request;
   request.set_topic_id(key.partition.value());
   request.set_segment_id(key.segment.value());
@@ -52,7 +53,7 @@ io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, N
   request.set_background(true);
   io::Message message = io::make_message(peer::FETCH, request);
   message.is_background = true;
-  const auto reply = co_await io::await_reply(transport, holder, std::move(message), limits::kCallTimeout);
+  const auto reply = co_await io::await_reply(transport, holder, std::move(message), timeout);
   co_return reply ? split_batches(reply->body) : fail(reply.error());
 }
 

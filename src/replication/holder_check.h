@@ -8,6 +8,7 @@
 #include <functional>
 #include <vector>
 
+#include "base/limits.h"
 #include "io/transport.h"
 #include "replication/segment_verifier.h"
 
@@ -16,7 +17,8 @@ namespace walrus::replication {
 /// One FETCH of a sealed segment from a holder. `version` is that of the metadata that names the holder. With
 /// `uncached` the holder reads from its disk.
 io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, NodeId holder, storage::SegmentKey key,
-                                                     Offset from, std::uint64_t version, bool uncached = false);
+                                                     Offset from, std::uint64_t version, bool uncached = false,
+                                                     io::Duration timeout = limits::kCallTimeout);
 
 using SegmentSource = std::function<io::Flow<Result<storage::Batches>>(Offset from)>;
 /// Reads all of the segment. kCorrupt if the source has other content.

@@ -15,6 +15,8 @@ namespace walrus::replication {
 namespace {
 
 constexpr io::Duration kOverloadedPause = std::chrono::milliseconds(100);
+/// A disk with the lowest rate that can be stated gives repair a chunk in 8 s, and several copies share that.
+constexpr io::Duration kSlowSourceTimeout = std::chrono::seconds(90);
 
 /// A damaged replica that was here before the copy may have batches that no source has. So it is given up only for an
 /// intact one.
@@ -73,7 +75,7 @@ io::Flow<Status> SegmentCopier::copy() {
       WALRUS_CO_TRY(co_await await_intact_source(context_, options_));
     }
     // If all records came from the sources, the last one has sent wrong records.
-    if (!left_over_ && ++source_ >= options_.sources.size()) co_return verified;
+    if (!left_over_ && ++source_ >= sources_.size()) co_return verified;
     WALRUS_CO_TRY(co_await quarantine_own());
     WALRUS_CO_TRY(co_await fill());
   }
@@ -118,15 +120,18 @@ io::Flow<Status> SegmentCopier::fill() {
 }
 
 io::Flow<Status> SegmentCopier::fetch(Offset from) {
-  const bool has_source = source_ < options_.sources.size();
+  const bool has_source = source_ < sources_.size();
   if (!has_source && !options_.read_bucket) {
     if (source_ > 0 && damaged_sources_ == source_) co_return fail(ErrorCode::kCorrupt, "every replica is damaged");
     co_return fail(ErrorCode::kUnavailable, "no node that holds the segment could send it");
   }
   Result<storage::Batches> batches;
+  const io::TimePoint began = context_.loop.now();
+  const bool is_first_turn = source_ < options_.sources.size();
   if (has_source) {
-    batches = co_await fetch_from_holder(context_.transport, options_.sources[source_], options_.segment.key, from,
-                                         options_.version);
+    batches =
+        co_await fetch_from_holder(context_.transport, sources_[source_], options_.segment.key, from, options_.version,
+                                   /*uncached=*/false, is_first_turn ? limits::kCallTimeout : kSlowSourceTimeout);
   } else {
     batches = co_await read_bucket(from);
   }
@@ -137,7 +142,7 @@ io::Flow<Status> SegmentCopier::fetch(Offset from) {
     co_await await_disk();
   } else if (!batches || appended.error().code == ErrorCode::kCorrupt) {
     if (!has_source) co_return appended;
-    next_source(appended.error());
+    next_source(appended.error(), is_first_turn && context_.loop.now() - began >= limits::kCallTimeout);
   } else if (appended.error().code == ErrorCode::kOverloaded) {
     co_await io::delay(context_.loop, kOverloadedPause);
   } else if (const auto segment = own(); !segment || (*segment)->status()) {
@@ -175,9 +180,15 @@ Status SegmentCopier::append(const storage::Batches& batches) {
   return {};
 }
 
-void SegmentCopier::next_source(const Error& error) {
+void SegmentCopier::next_source(const Error& error, bool was_slow) {
   code_probe<"a copy continues from another holder">();
-  const NodeId source = options_.sources[source_++];
+  const NodeId source = sources_[source_++];
+  if (was_slow) {
+    sources_.push_back(source);
+    log::info("topic {} segment {}: node {} is slow to send the segment, and gets more time if no other node sends it",
+              PartitionNames::of(options_.segment.key.partition), options_.segment.key.segment, source);
+    return;
+  }
   if (error.code == ErrorCode::kCorrupt) ++damaged_sources_;
   log::warn("topic {} segment {}: node {} did not send the segment: {}",
             PartitionNames::of(options_.segment.key.partition), options_.segment.key.segment, source, error.message());

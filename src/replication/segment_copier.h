@@ -6,7 +6,8 @@
 // compared with the sealed one. Only after that `done` runs without an error. Records that were here before are left to
 // the scrub, like those of any follower, unless CopyOptions::verifies_all is set.
 //
-// Failure: if a source does not respond or sends damaged batches, the next one is asked. If this node's replica is
+// Failure: if a source does not respond or sends damaged batches, the next one is asked. Those that were only
+// too slow get a second turn with more time, since a busy disk serves repair last. If this node's replica is
 // damaged or has another hash, it is moved into the quarantine, and the copier starts again with the next source.
 // Without sources left the error is kUnavailable, or kCorrupt if a complete replica had the wrong hash. kDiskFull and
 // other errors of this node's disk end the attempt and delete the fetched records. A replica that could not be verified
@@ -71,13 +72,14 @@ class SegmentCopier {
     return options_.of_compaction ? io::DiskClass::kCleaning : io::DiskClass::kRepair;
   }
   Status append(const storage::Batches& batches);
-  void next_source(const Error& error);
+  void next_source(const Error& error, bool was_slow);
   Status delete_own(Status status);
   io::Flow<Status> quarantine_own();
   Result<storage::Segment*> own();
 
   Context context_;
   const CopyOptions options_;
+  std::vector<NodeId> sources_ = options_.sources;  // and then, once more, those that were too slow
   io::Done done_;
   std::size_t source_ = 0;
   std::size_t damaged_sources_ = 0;  // how many sources before source_ were damaged
