@@ -273,7 +273,8 @@ class GroupSync {
     if (!offset) return;
     found.note_range(progress, offset_of(from.offset));
     const metadata::ConsumerPosition* const known = here != nullptr ? here->positions.find(partition) : nullptr;
-    if (!for_promotion_ && known != nullptr && known->offset == offset && known->metadata == from.metadata) return;
+    const bool is_same = known != nullptr && known->offset == offset && known->metadata == from.metadata;
+    if (!for_promotion_ && is_same && !metadata::is_from_before_reversal(*context_.metadata.view(), *known)) return;
     metadata::ChangeMirror::CopyOffsets::Position position;
     position.set_partition(partition.value());
     position.set_offset(offset_of(from.offset).value());
@@ -286,17 +287,18 @@ class GroupSync {
     std::vector<PartitionId> deleted;
     here.positions.each([&](const metadata::ConsumerPosition& position) {
       if (!position.mirrored || found.at_source.contains(position.partition)) return;
+      if (metadata::is_from_before_reversal(view, position)) return;
       if (progress_of(view, view.find_partition(position.partition))) deleted.push_back(position.partition);
     });
     if (deleted.empty()) co_return Status();
     if (!for_promotion_ || !context_.has_promotion_level()) {
       warn(group.name,
-           "has offsets here that the source has deleted, or never had. Only a promotion without --force deletes "
+           "has offsets here that the source has deleted. Only a promotion without --force deletes "
            "them. To keep them, commit them here");
       co_return Status();
     }
     warn(group.name,
-         "has lost offsets at the source, or never had them there, so they are deleted here. Its "
+         "has lost offsets at the source, so they are deleted here. Its "
          "auto.offset.reset decides where it starts");
     for (const PartitionId partition : deleted) {
       metadata::ChangeMirror::CopyOffsets::Position position;

@@ -3,7 +3,7 @@
 import json
 import shutil
 
-from confluent_kafka import KafkaError, TopicPartition
+from confluent_kafka import OFFSET_INVALID, KafkaError, TopicPartition
 from kafka_port import DeleteRecords
 from kafka_versions import VersionsCase
 from mirror_case import MirrorCase
@@ -145,6 +145,18 @@ class ReversalTest(MirrorCase, VersionsCase):
         self.mirror("promote", "t")
         self.kafka(self.target).call(DeleteRecords([("t", [(0, 90)])], 30_000))
         self.assertEqual(self.commit_in_epoch("g", 95, after), 90)
+
+    def test_a_promotion_keeps_a_group_that_the_source_never_had(self):
+        self.start_parted_sites(common=100, extra=30)
+        for node, group in ((self.target, "only-here"), (self.target, "deleted"), (self.source, "deleted")):
+            self.commit(node, group, "t", 60)
+        self.reverse()
+        self.assert_caught_up()
+        self.commit(self.source, "marker", "t", 1)  # it is copied in the same round as the others, or later
+        until(lambda: self.committed(self.target, "marker", "t") == 1, "the groups are copied")
+        self.cli(self.source, "group", "delete", "deleted", "--yes")
+        self.assertNotIn("only-here", self.mirror("promote", "t"))
+        self.assertEqual([self.committed(self.target, group, "t") for group in ("only-here", "deleted")], [60, OFFSET_INVALID])
 
     def test_offsets_in_an_open_transaction_are_lowered_to_the_cut(self):
         self.start_parted_sites(common=100, extra=30)

@@ -182,6 +182,12 @@ PromotionPtr find_finished_reversal(const View& view, const TopicInfo& topic) {
   return last && last->has_reversal() ? last : nullptr;
 }
 
+bool is_from_before_reversal(const View& view, const ConsumerPosition& position) {
+  const PartitionPtr partition = view.find_partition(position.partition);
+  const PromotionPtr reversal = partition ? find_finished_reversal(view, *partition->topic) : nullptr;
+  return reversal && position.committed_ms <= reversal->time_ms();
+}
+
 std::optional<Offset> cut_before(const View& view, const PartitionInfo& partition, const ConsumerPosition& position) {
   const PromotionPtr last = view.mirrors().promotions.get(view.mirrors().last_set_asides.get(partition.topic->id));
   if (!last || position.mirrored || is_in_its_epoch(view, partition, position)) return std::nullopt;

@@ -27,6 +27,10 @@ void mark_offsets_as_copied(Draft& draft, Version index, const TopicInfo& topic)
 /// The record of the reversal that has made the topic a copy. Null if there is none, or the topic was promoted since.
 PromotionPtr find_finished_reversal(const View& view, const TopicInfo& topic);
 
+/// The position was here before its topic was reversed, and the source has not replaced it. So if the source lacks it,
+/// that is no deletion.
+bool is_from_before_reversal(const View& view, const ConsumerPosition& position);
+
 /// The cut of a reversal, if the position may follow a record that the reversal has set aside. The source has other
 /// records at those offsets, which the group would skip. Without a leader epoch only the last such reversal counts.
 std::optional<Offset> cut_before(const View& view, const PartitionInfo& partition, const ConsumerPosition& position);
