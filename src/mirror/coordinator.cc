@@ -22,7 +22,12 @@ class MirrorCoordinator {
       : context_(context), name_(std::move(name)), refresh_(config.refresh_ms()), source_(context, std::move(config)) {}
 
   io::Flow<> run() {
-    while (mirror()) {
+    // Without the barrier, a node that is catching up would take old reports for new ones.
+    while (!co_await io::completion<Status>([this](auto done) { context_.metadata.barrier(std::move(done)); })) {
+      co_await io::delay(context_.loop, limits::kMirrorOffsetsInterval);
+    }
+    at_start_ = mirror();
+    while (at_start_ && mirror()) {
       co_await publish(co_await copy_once());
       co_await io::delay(context_.loop, std::min(refresh_, limits::kMirrorOffsetsInterval));
     }
@@ -62,7 +67,10 @@ class MirrorCoordinator {
     const metadata::ViewPtr view = context_.metadata.view();
     for (std::uint32_t i = 0; i < topic.partitions; ++i) {
       const metadata::MirrorProgressPtr progress = metadata::find_progress(*view, *view->find_partition(topic, i));
-      if (progress->reported_ms() < began_ms_ && progress->problem().empty()) return false;
+      const metadata::MirrorProgressPtr first = at_start_->partitions.get(PartitionId(progress->partition()));
+      // The times are those of several nodes' clocks, so their order means nothing.
+      const bool is_new = progress->reported_ms() != (first ? first->reported_ms() : 0);
+      if (!is_new && progress->problem().empty()) return false;
     }
     return true;
   }
@@ -124,7 +132,7 @@ class MirrorCoordinator {
   Context& context_;
   const std::string name_;
   const std::chrono::milliseconds refresh_;
-  const std::int64_t began_ms_ = context_.loop.wall_ms();
+  metadata::MirrorPtr at_start_;
   Source source_;
   Notices of_topics_;  // from the last refresh
   io::TimePoint refresh_at_{};
