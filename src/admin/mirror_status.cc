@@ -158,8 +158,7 @@ std::vector<MirrorStatus> describe_mirrors(const Call& call, const metadata::Vie
     MirrorStatus& status = all.emplace_back(std::move(summary), mirror->config, mirror->notices);
     std::erase_if(status.notices, [&](const metadata::MirrorNotice& notice) { return !sees(notice.topic()); });
     if (status.summary.lag.throttled > 0 && !status.summary.paused) {
-      status.notices.emplace_back().set_text(
-          "a quota of the source slows the mirror down, and the source does not tell its ends meanwhile");
+      status.notices.emplace_back().set_text("a quota of the source slows the mirror down");
     }
     std::vector<metadata::TopicPtr> topics = metadata::topics_of(view, *mirror);
     std::erase_if(topics, [&](const metadata::TopicPtr& topic) { return !sees(topic->name); });

@@ -172,9 +172,10 @@ io::Flow<Result<io::Duration>> Fetcher::copy_records(Round& round) {
   WALRUS_CO_TRY(co_await connection_.agree_on(kFetchByName));  // connects
   const std::uint64_t checked_connection = connection_.id();
   co_await check_last_records(round);
+  if (was_throttled_) WALRUS_CO_TRY(co_await find_source_ends(round));
   WALRUS_CO_ASSIGN(kafka::FetchResponse response, co_await fetch(round));
   if (connection_.id() != checked_connection) co_return io::Duration();
-  round.is_throttled = response.throttle_ms > 0;
+  was_throttled_ = round.is_throttled = response.throttle_ms > 0;
   for (auto& topic : response.topics) {
     for (auto& partition : topic.partitions) {
       round.bytes += total_size(partition.records.batches);
@@ -251,6 +252,23 @@ io::Flow<Status> Fetcher::find_ranges(Round& round) {
     } else {
       part.copy->retry("the source answers OFFSET_OUT_OF_RANGE, and does not tell its range");
     }
+  }
+  co_return Status();
+}
+
+/// The response to a throttled Fetch is empty, and so lacks the high watermarks.
+io::Flow<Status> Fetcher::find_source_ends(const Round& round) {
+  kafka::ListOffsetsRequest request;
+  for (const Part& part : round.parts) {
+    if (!part.is_current()) continue;
+    const auto& [topic, index] = part.copy->name;
+    add_partition(request.topics, topic, {index, part.copy->leader_epoch(), kafka::ListOffsetsRequest::kLatest});
+  }
+  if (request.topics.empty()) co_return Status();
+  WALRUS_CO_ASSIGN(const SourceOffsets ends, co_await list_offsets(connection_, request));
+  for (const Part& part : round.parts) {
+    const auto end = ends.find(part.copy->name);
+    if (part.is_current() && end != ends.end()) part.copy->note_source_end(end->second);
   }
   co_return Status();
 }

@@ -69,6 +69,7 @@ class Fetcher {
   io::Flow<Result<kafka::FetchResponse>> fetch(Round& round);
   io::Flow<> convert(Part& part, const Round& round);
   io::Flow<Status> find_ranges(Round& round);
+  io::Flow<Status> find_source_ends(const Round& round);
   bool is_recorded(const Part& part) const;
   io::Flow<> append(Part& part);
   Status append_one(const CopyPtr& copy, const ConvertedBatch& batch, const std::shared_ptr<std::string>& bytes);
@@ -81,6 +82,7 @@ class Fetcher {
   std::vector<CopyPtr> copies_;  // by name
   SourcePartition last_served_;  // the next round begins after it
   std::size_t fetch_bytes_;
+  bool was_throttled_ = false;                    // the last Fetch
   const std::shared_ptr<io::FlowSender> sender_;  // appends may complete after the fetcher is gone
   Pacer pacer_{context_.loop};
   io::RunningFlow running_;

@@ -11,6 +11,17 @@ from transactional import Transactional
 
 
 class CopyTest(MirrorCase):
+    def test_the_lag_follows_the_source_while_its_quota_holds_the_mirror_back(self):
+        self.start_both()
+        self.create("t")
+        self.write(self.source, "t", 5_000)
+        self.cli(self.source, "quota", "set", "user=<default>", "consumer_byte_rate=1000")
+        self.add()
+        until(lambda: "a quota of the source" in self.mirror("status"), "the mirror is throttled")
+        self.write(self.source, "t", 1_000)
+        until(lambda: self.status("t")["lag_records"] + self.range_of(self.target, "t")[1] == 6_000, "the lag has the new records")
+        self.assertLess(self.range_of(self.target, "t")[1], 6_000)
+
     def test_records_keep_their_offsets_in_every_codec_from_the_sources_start(self):
         self.start_both("--max-segment-entries", "70")
         self.create("t", 2, retention_ms=86_400_000)
