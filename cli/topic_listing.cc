@@ -223,6 +223,7 @@ std::string topic_description(const std::string& json) {
     rows.push_back(row_of(
         segment, {"segment_id", "state", "base_offset", "end_offset", "leader_node", "replicas", "epoch", "bytes"}));
     if (segment.contains("cleaned_id")) rows.back()[1] = "cleaned";
+    if (segment.value("lost", false)) rows.back()[1] = "lost";
   }
   return text + table_text(rows);
 }

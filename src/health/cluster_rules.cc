@@ -54,9 +54,10 @@ void check_partitions(const ClusterFacts& cluster, Findings& findings) {
          "The cluster restores the replicas by itself, once enough nodes are up and one has the records."});
   }
   if (cluster.lost_segments > 0) {
-    findings.push_back({kind("segments_lost"),
-                        fmt::format("lost segments, which no node has any more: {}", cluster.lost_segments),
-                        "`walrus-cli topic describe --segments` shows their offsets."});
+    findings.push_back(
+        {kind("segments_lost"), fmt::format("lost segments, which no node has any more: {}", cluster.lost_segments),
+         "Readers stop before them. `walrus-cli topic describe <partition> --segments` shows them as lost. Move groups "
+         "past them with `walrus-cli group reset`, or delete all up to their end with `walrus-cli topic trim`."});
   }
   if (const std::int64_t minutes = cluster.oldest_transaction_ms / 60'000; minutes >= kLongTransactionMinutes) {
     findings.push_back({kind("long_transaction"), fmt::format("a transaction has been open for {} minutes", minutes),
