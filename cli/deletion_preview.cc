@@ -39,6 +39,9 @@ std::string topic_loss_text(const nlohmann::json& topic) {
     text += fmt::format("  The group {} has not read {} of them.\n", group.value("name", ""),
                         with_commas(count(group, "unread")));
   }
+  if (topic.value("has_more_groups", false)) {
+    text += fmt::format("  More groups have not read them. To see all: walrus-cli group list {}\n", name);
+  }
   if (topic.value("begins_compaction", false)) {
     text += name + ": compaction deletes all but the newest record of each key.\n";
   }

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <ranges>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -23,6 +24,7 @@ namespace walrus::cli {
 namespace {
 
 constexpr auto kCheckpointTime = std::chrono::seconds(12);
+constexpr std::size_t kListedGroups = 100;  // of a topic, in a preview
 
 /// A time in the future is a mistake: it would delete all records.
 bool is_in_the_future(std::string_view position) {
@@ -88,8 +90,13 @@ void add_preview(OrderedJson& sum, const OrderedJson& one) {
     for (const OrderedJson& groups : {total.at("groups"), loss.at("groups")}) {
       for (const OrderedJson& group : groups) unread[group.at("name")] += group.at("unread").get<std::uint64_t>();
     }
+    // A list that was cut has the first groups by name. Beyond its length, a sum could lack a partition.
+    if (loss.contains("has_more_groups")) total["has_more_groups"] = true;
+    const std::size_t exact = total.contains("has_more_groups") ? kListedGroups : unread.size();
     total["groups"] = OrderedJson::array();
-    for (const auto& [name, count] : unread) total["groups"].push_back({{"name", name}, {"unread", count}});
+    for (const auto& [name, count] : unread | std::views::take(exact)) {
+      total["groups"].push_back({{"name", name}, {"unread", count}});
+    }
   }
 }
 

@@ -17,10 +17,11 @@ export function Losses({ preview, isByRetention = false }: { preview: DeletionPr
   if (!deletesRecords(preview)) return <p role="status">This deletes none of the present records.</p>;
   return (
     <div role="status">
-      {preview.topics.map(({ name, records, of_records, groups, begins_compaction, uncounted_partitions }) => (
+      {preview.topics.map(({ name, records, of_records, groups, has_more_groups, begins_compaction, uncounted_partitions }) => (
         <div key={name}>
           {records > 0 && <p className="warning"><UserText text={name} />: up to {whole(records)} of {counted(of_records, "record")} are deleted.</p>}
           {groups.map((group) => <p key={group.name}>The group <UserText text={group.name} /> has not read {whole(group.unread)} of them.</p>)}
+          {has_more_groups && <p>More groups have not read them.</p>}
           {begins_compaction && <p className="warning">Compaction deletes all but the newest record of each key.</p>}
           {uncounted_partitions > 0 && <p className="warning">{counted(uncounted_partitions, "partition")} could not be counted.</p>}
         </div>

@@ -33,7 +33,10 @@ struct DeletionPreview {
     std::uint64_t of_records = 0;            ///< all in the partitions that were counted
     std::uint32_t uncounted_partitions = 0;  ///< their leaders did not tell enough
     bool begins_compaction = false;
-    std::map<std::string, std::uint64_t> unread = {};  ///< by group, as far as the client may see it
+    /// By group, as far as the client may see it. These are the first groups by name, so that the previews of single
+    /// partitions add up to exact counts.
+    std::map<std::string, std::uint64_t> unread = {};
+    bool has_more_groups = false;
   };
   static constexpr std::size_t kMaxListedTopics = 1'000;
   static constexpr std::size_t kMaxListedGroups = 100;

@@ -107,6 +107,7 @@ Json preview_json(const admin::DeletionPreview& preview) {
                       {"uncounted_partitions", topic.uncounted_partitions},
                       {"begins_compaction", topic.begins_compaction},
                       {"groups", std::move(groups)}});
+    if (topic.has_more_groups) topics.back()["has_more_groups"] = true;
   }
   Json json = {
       {"topics", std::move(topics)}, {"unlisted_topics", preview.unlisted_topics}, {"has_bucket", preview.has_bucket}};

@@ -1,6 +1,7 @@
 #include "broker/deletion_preview.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <optional>
@@ -97,7 +98,6 @@ io::Flow<std::optional<Loss>> find_loss(PartitionReader& reader, metadata::Parti
 /// A cursor arises in a partition at its first use there, so it has yet to read the partitions that lack it.
 void add_cursor_names(const admin::Call& call, const metadata::Groups& groups, std::set<std::string>& names) {
   for (const auto& [name, cursor] : groups) {
-    if (names.size() >= DeletionPreview::kMaxListedGroups) return;
     if (name != metadata::kSharedGroup && !cursor.of_share_group() && call.may_see_group(name)) names.insert(name);
   }
 }
@@ -117,10 +117,16 @@ void add_loss(const admin::Call& call, const metadata::View& view, const metadat
   cursors::GroupList of_kafka;
   cursors::add_kafka_groups(view, partition.id, loss.end, of_kafka);
   for (const cursors::GroupRow& group : of_kafka) add_group(group.name, group.offset);
-  for (const std::string& name : cursors_of_topic) offsets.try_emplace(name, loss.start);
+  std::size_t absent = 0;
+  for (const std::string& name : cursors_of_topic) {
+    if (offsets.try_emplace(name, loss.start).second && ++absent > DeletionPreview::kMaxListedGroups) break;
+  }
   for (const auto& [name, offset] : offsets) {
-    const bool has_room = to.unread.size() < DeletionPreview::kMaxListedGroups || to.unread.contains(name);
-    if (offset < loss.before && has_room && call.may_see_group(name)) to.unread[name] += loss.before - offset;
+    if (offset >= loss.before || !call.may_see_group(name)) continue;
+    to.unread[name] += loss.before - offset;
+    if (to.unread.size() <= DeletionPreview::kMaxListedGroups) continue;
+    to.unread.erase(std::prev(to.unread.end()));
+    to.has_more_groups = true;
   }
 }
 
