@@ -178,7 +178,7 @@ class Restores(DirectoryCase):
         self.do("topic", "create", "wide", "-p", "24", "segment_entries=5")
         for partition in range(24):
             put(self.server, f"wide#{partition}", range(12))
-        groups = {"all": range(24), "two": (3, 23)} | {f"last-{number}": (23,) for number in range(25)}
+        groups = {"all": range(24), "--two": (3, 23), "it's\na \\ name": (1,)} | {f"last-{number}": (23,) for number in range(25)}
         consumers = {group: confluent_kafka.Consumer({"bootstrap.servers": f"127.0.0.1:{self.server.kafka_port}", "group.id": group})
                      for group in groups}
         for consumer in consumers.values():
@@ -190,15 +190,45 @@ class Restores(DirectoryCase):
 
         commit(2)
         before = self.checkpoint()
-        self.do("topic", "trim", "wide", "--before", "10", "--yes")
+        self.do("topic", "trim", "wide", "--before", ",".join(f"{each}:10" for each in range(24)), "--yes")
         commit(11)
         commands = re.findall("walrus-cli (group reset .*)", self.restore("wide", "--at", before).stderr)
         self.assertEqual(len(commands), len(groups))
         for command in commands:
-            self.do(*shlex.split(command))
+            subprocess.run(["bash", "-c", f"'{WALRUS_CLI}' --addr 127.0.0.1:{self.server.port} {command}"], check=True, capture_output=True)
         for group, partitions in groups.items():
             committed = consumers[group].committed([confluent_kafka.TopicPartition("wide", each) for each in range(24)], timeout=30)
             self.assertEqual({each.partition: each.offset for each in committed if each.offset >= 0}, dict.fromkeys(partitions, 2))
+
+    def test_a_running_consumer_that_has_jumped_without_a_commit_is_named(self):
+        put(self.server, "t", range(20))
+        settings = {"bootstrap.servers": f"127.0.0.1:{self.server.kafka_port}", "enable.partition.eof": True}
+        consumers = {group: confluent_kafka.Consumer(settings | {"group.id": group}) for group in ("old", "new", "done")}
+        for group, offset in (("old", 5), ("done", 20)):
+            consumers[group].commit(offsets=[confluent_kafka.TopicPartition("t", 0, offset)], asynchronous=False)
+        before = self.checkpoint()
+        self.do("topic", "trim", "t", "--before", "latest", "--yes")
+        for group in ("old", "new"):
+            consumers[group].subscribe(["t"])
+            self.assertEqual(consumers[group].poll(60).offset(), 20)
+        advice = self.restore("t", "--at", before).stderr
+        for consumer in consumers.values():
+            consumer.close()
+        self.assertEqual(re.findall(r"--to (\S+) -- (\w+)", advice), [("0:0", "new"), ("0:5", "old")])
+        self.assertIn("had not skipped records by the checkpoint: done", advice)
+
+    def test_a_preview_has_exact_counts_and_says_that_there_are_more_groups(self):
+        self.do("topic", "create", "two", "-p", "2")
+        client = Client([self.server])
+        for partition in ("two", "two#1"):
+            put(self.server, partition, range(20))
+        for number in range(150):
+            client.ask(f"COMMIT two g{number:03} {20 if number < 20 else 0}")
+        for words in (("trim", "two", "--before", "latest"), ("delete", "two")):
+            said = self.do("topic", *words, "--dry-run")
+            self.assertEqual(re.findall(r"group (\w+) has not read (\d+)", said),
+                             [(f"g{number:03}", "20" if number < 20 else "40") for number in range(100)])
+            self.assertIn("More groups have not read them", said)
 
     def test_a_restore_that_races_with_trims_succeeds_or_says_what_to_do(self):
         put(self.server, "t", range(100))

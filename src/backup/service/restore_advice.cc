@@ -4,12 +4,9 @@
 
 #include <algorithm>
 #include <cctype>
-#include <map>
 #include <utility>
 
 #include "backup/service/topic_content.h"
-#include "metadata/state/consumer_groups/consumer_groups.h"
-#include "metadata/state/cursors/cursors.h"
 #include "metadata/state/partitions/cluster_defaults.h"
 #include "metadata/state/partitions/resolved_settings.h"
 #include "metadata/state/partitions/topic_settings.h"
@@ -23,18 +20,6 @@ using metadata::Snapshot;
 using metadata::TopicConfigs;
 
 constexpr std::size_t kMaxInAdvice = 20;
-/// Of the lines about groups. The line that passes it is still complete.
-constexpr std::size_t kMaxGroupAdviceBytes = std::size_t{256} << 10;
-
-std::string shell_word(std::string_view text) {
-  const auto is_plain = [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || std::string_view("._-=,").contains(c);
-  };
-  if (std::ranges::all_of(text, is_plain)) return std::string(text);
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return word + "'";
-}
 
 std::string setting_words(const TopicConfigs& settings) {
   std::string words;
@@ -84,116 +69,11 @@ std::string restore_command(const admin::TopicRestore& request, std::string_view
                      with_later_records ? " --with-later-records" : "", shell_word(name), setting_words(settings));
 }
 
-/// The offsets of Kafka's groups in a checkpoint, by group and partition.
-using SavedOffsets = std::map<std::pair<std::string_view, std::uint64_t>, std::uint64_t>;
-
-SavedOffsets saved_offsets(const Snapshot& content) {
-  SavedOffsets offsets;
-  for (const Snapshot::ConsumerGroup& group : content.consumer_groups()) {
-    for (const auto& position : group.positions()) offsets[{group.name(), position.log()}] = position.offset();
-  }
-  return offsets;
+std::uint64_t count_trimmed(const Snapshot& content) {
+  std::uint64_t trimmed = 0;
+  for (const Snapshot::Topic& partition : content.topics()) trimmed += partition.first_kept();
+  return trimmed;
 }
-
-/// What a restore in place means for the groups of its topic.
-class RestoredGroups {
- public:
-  RestoredGroups(const Snapshot& content, const metadata::View& before, const metadata::View& after) {
-    const SavedOffsets saved = saved_offsets(content);
-    const std::vector<std::string> names = metadata::groups_in_topic(after, PartitionId(content.topics(0).id()));
-    for (int i = 0; i < content.topics_size(); ++i) {
-      const Snapshot::Topic& then = content.topics(i);
-      const metadata::PartitionPtr trimmed = before.find_partition(PartitionId(then.id()));
-      const metadata::PartitionPtr now = after.find_partition(PartitionId(then.id()));
-      if (!trimmed || !now || now->start() >= trimmed->start()) continue;
-      const Partition partition{.then = then, .index = i, .former_start = trimmed->start()};
-      add_cursors(partition, *now, after);
-      add_consumer_groups(partition, saved, names, after);
-    }
-  }
-
-  /// One line for each group, those first that need a command.
-  std::vector<std::string> lines(std::string_view topic) const {
-    std::vector<std::string> all;
-    for (const auto& [group, moves] : not_moved_) {
-      all.push_back(fmt::format(
-          "group {} stays where it is, and may have skipped restored records in {}. To read from there again: "
-          "walrus-cli group reset {} --kind {} --topic {} --to {}",
-          group.first, partitions_text(moves), shell_word(group.first), group.second, shell_word(topic),
-          offsets_text(moves)));
-    }
-    for (const auto& [name, moves] : moved_) {
-      std::vector<std::string> parts;
-      for (const Move& move : moves) {
-        parts.push_back(fmt::format("from offset {} to {} of partition {}", move.from, move.to, move.partition));
-      }
-      all.push_back(fmt::format("group {} goes back {}, as in the checkpoint", name, short_list(parts)));
-    }
-    return all;
-  }
-
- private:
-  struct Partition {
-    const Snapshot::Topic& then;
-    int index = 0;
-    Offset former_start;
-  };
-
-  /// The offsets from `to` up to `from` were restored, and the group had not read them at the checkpoint.
-  struct Move {
-    int partition = 0;
-    Offset from;
-    Offset to;
-  };
-  using Moves = std::vector<Move>;
-
-  static std::string partitions_text(const Moves& moves) {
-    if (moves.size() > 1) return fmt::format("{} partitions", moves.size());
-    return fmt::format("partition {}, at the offsets {} to {}", moves[0].partition, moves[0].to,
-                       moves[0].from.value() - 1);
-  }
-
-  static std::string offsets_text(const Moves& moves) {
-    std::string text;
-    for (const Move& move : moves) text += fmt::format("{}{}:{}", text.empty() ? "" : ",", move.partition, move.to);
-    return text;
-  }
-
-  void add_cursors(const Partition& partition, const metadata::PartitionInfo& now, const metadata::View& after) {
-    std::map<std::string, Offset> offsets;
-    for (const Snapshot::Group& group : partition.then.groups()) offsets[group.name()] = Offset(group.offset());
-    for (const auto& [name, cursor] : *after.groups(now)) {
-      if (name == metadata::kSharedGroup && cursor.active_minutes == 0) continue;
-      const auto known = offsets.find(name);
-      const Offset target = known == offsets.end() ? now.start() : std::max(known->second, now.start());
-      if (cursor.offset < partition.former_start) {
-        moved_[name].push_back({partition.index, partition.former_start, cursor.offset});
-      } else if (target < partition.former_start) {
-        not_moved_[{name, "cursor"}].push_back({partition.index, partition.former_start, target});
-      }
-    }
-  }
-
-  /// No trim moves the offsets of Kafka's groups, but their consumers do when they miss the records. A group that the
-  /// checkpoint does not know may have begun after the trim.
-  void add_consumer_groups(const Partition& partition, const SavedOffsets& saved, const std::vector<std::string>& names,
-                           const metadata::View& after) {
-    const Snapshot::Topic& then = partition.then;
-    for (const std::string& name : names) {
-      const metadata::ConsumerGroupPtr live = metadata::find_consumer_group(after, name);
-      const metadata::ConsumerPosition* const now = live->positions.find(PartitionId(then.id()));
-      if (now == nullptr || !now->has_offset() || now->offset < partition.former_start) continue;
-      const auto known = saved.find({name, then.id()});
-      const Offset target(std::max(known == saved.end() ? 0 : known->second, then.first_kept()));
-      if (target < partition.former_start) {
-        not_moved_[{name, "kafka"}].push_back({partition.index, partition.former_start, target});
-      }
-    }
-  }
-
-  std::map<std::pair<std::string, std::string_view>, Moves> not_moved_;  ///< by the group's name and kind
-  std::map<std::string, Moves> moved_;
-};
 
 }  // namespace
 
@@ -256,9 +136,15 @@ std::string RestoreAdvice::loss_warning(const Snapshot& content, std::string_vie
                      setting_words(settings), topic_command("restore", name), checkpoint);
 }
 
+std::string RestoreAdvice::still_missing(const Snapshot& content) {
+  const std::uint64_t trimmed = count_trimmed(content);
+  if (trimmed == 0) return {};
+  return fmt::format(
+      "\nthe first {} offsets were deleted before that checkpoint. An earlier --at may bring them back, too", trimmed);
+}
+
 std::string RestoreAdvice::earlier_loss(const Snapshot& content, OtherCopy other) const {
-  std::uint64_t trimmed = 0;
-  for (const Snapshot::Topic& partition : content.topics()) trimmed += partition.first_kept();
+  const std::uint64_t trimmed = count_trimmed(content);
   if (trimmed == 0 && !was_compacted(content)) return {};
   const bool offers_earlier = other == OtherCopy::kWithMore && request.at_ms == 0;
   return fmt::format(
@@ -280,20 +166,6 @@ std::string aborted_transactions(const Snapshot& content) {
          short_list(ids);
 }
 
-std::string RestoreAdvice::group_warnings(const Snapshot& content, const metadata::View& after) const {
-  const std::vector<std::string> lines = RestoredGroups(content, view, after).lines(request.topic);
-  std::string text;
-  std::size_t told = 0;
-  while (told < lines.size() && text.size() < kMaxGroupAdviceBytes) text += "\n" + lines[told++];
-  if (told == lines.size()) return text;
-  const std::string topic = shell_word(request.topic);
-  return fmt::format(
-      "{}\n{} more groups went back, or may have skipped restored records. To see all groups: walrus-cli group list "
-      "{}. "
-      "One reads everything again after group reset GROUP --topic {} --to earliest",
-      text, lines.size() - told, topic, topic);
-}
-
 std::string gap_between(const Snapshot& earlier, const Snapshot& later) {
   std::vector<std::string> ranges;
   for (int i = 0; i < later.topics_size(); ++i) {
@@ -309,6 +181,25 @@ std::string short_list(const std::vector<std::string>& items) {
   std::string text;
   for (std::size_t i = 0; i < std::min(items.size(), kMaxInAdvice); ++i) text += (i == 0 ? "" : ", ") + items[i];
   return items.size() > kMaxInAdvice ? fmt::format("{} and {} more", text, items.size() - kMaxInAdvice) : text;
+}
+
+std::string shell_word(std::string_view text) {
+  const auto is_plain = [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || std::string_view("._-=,").contains(c);
+  };
+  if (std::ranges::all_of(text, is_plain)) return std::string(text);
+  const auto is_control = [](char c) { return std::iscntrl(static_cast<unsigned char>(c)) != 0; };
+  if (std::ranges::any_of(text, is_control)) {  // the command must stay one line
+    std::string escaped = "$'";
+    for (const char c : text) {
+      const bool is_special = is_control(c) || c == '\'' || c == '\\';
+      escaped += is_special ? fmt::format("\\{:03o}", static_cast<unsigned char>(c)) : std::string(1, c);
+    }
+    return escaped + "'";
+  }
+  std::string word = "'";
+  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return word + "'";
 }
 
 std::string topic_command(std::string_view action, std::string_view topic) {

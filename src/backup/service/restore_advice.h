@@ -38,14 +38,16 @@ struct RestoreAdvice {
                            OtherCopy other) const;
   /// A line, after a line break, if the topic that is created had lost records before its checkpoint.
   std::string earlier_loss(const metadata::Snapshot& content, OtherCopy other) const;
-  /// After a restore in place, lines about the groups that went back, and about those that may have skipped records.
-  std::string group_warnings(const metadata::Snapshot& content, const metadata::View& after) const;
+  /// A line, after a line break, if the topic that is restored in place had lost records before its checkpoint.
+  static std::string still_missing(const metadata::Snapshot& content);
 };
 
 /// A line, after a line break, if the topic that is created aborts transactions.
 std::string aborted_transactions(const metadata::Snapshot& content);
 /// Why `later` does not continue `earlier`, for people.
 std::string gap_between(const metadata::Snapshot& earlier, const metadata::Snapshot& later);
+/// The text as one word for bash, on one line.
+std::string shell_word(std::string_view text);
 /// The first few items, with commas, and the number of the others.
 std::string short_list(const std::vector<std::string>& items);
 

@@ -200,8 +200,10 @@ Status keep_trimmed(Snapshot& content, const metadata::View& view) {
     const metadata::SegmentInfo& front = now->segments.front();
     any = any || Offset(then.first_kept()) < now->start();
     if (Offset(then.restored_end()) < front.base) {
-      return needs_new_name(fmt::format("the checkpoint has {} up to offset {}, and it begins at {} now", then.name(),
-                                        then.restored_end(), now->start()));
+      return needs_new_name(
+          fmt::format("the checkpoints from that one on have partition {} up to offset {}, and it begins at {} now",
+                      now->index, then.restored_end(), now->start()),
+          " and --with-later-records");
     }
     if (has_unfinished_before(content, then.id(), front.id)) {
       return needs_new_name(
@@ -212,8 +214,8 @@ Status keep_trimmed(Snapshot& content, const metadata::View& view) {
   }
   if (any) return {};
   return fail(ErrorCode::kRefused,
-              "nothing was trimmed since the checkpoint, so the topic still has its records. For a copy, restore it "
-              "under another name, with --as");
+              "nothing was trimmed since the checkpoint. To undo an earlier deletion, give a time before it with --at. "
+              "For a copy, restore it under another name, with --as");
 }
 
 std::set<std::string> exceeded_limits(const Snapshot& content, const metadata::View& view, bool in_place,

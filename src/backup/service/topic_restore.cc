@@ -15,6 +15,7 @@
 #include "backup/format/recovery_point.h"
 #include "backup/format/upload_index.h"
 #include "backup/service/restore_advice.h"
+#include "backup/service/restored_groups.h"
 #include "backup/service/topic_checkpoints.h"
 #include "backup/service/topic_content.h"
 #include "base/limits.h"
@@ -298,8 +299,9 @@ io::Flow<Result<std::string>> restore_from_checkpoint(const Context& context, me
   }
   if (!existing) reply += aborted_transactions(content);
   if (!existing && !request.with_later_records) reply += advice.earlier_loss(content, gathered.copy);
+  if (existing) reply += RestoreAdvice::still_missing(content);
   reply += advice.loss_warning(content, time, topic.in_place(), gathered.copy);
-  co_return reply + (existing ? advice.group_warnings(content, *context.metadata.view()) : others);
+  co_return reply + (existing ? tell_of_groups(request.topic, content, *view, *context.metadata.view()) : others);
 }
 
 }  // namespace
