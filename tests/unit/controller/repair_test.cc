@@ -5,6 +5,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "replication/segment_copier.h"
 #include "tests/unit/controller/repair_fixture.h"
 
 namespace walrus::controller {
@@ -196,6 +201,42 @@ TEST_F(RepairTest, WithTooFewNodesNothingIsDropped) {
   run_for(60s);
   EXPECT_THAT(holders(), testing::Contains(1));
   EXPECT_EQ(cluster_.view()->lost_segments(), 0u);
+}
+
+/// Each call is answered after 20 s, unless its timeout is shorter.
+class SlowTransport : public testing_fakes::FakeTransport {
+ public:
+  SlowTransport(testing_fakes::FakeNetwork& network, io::Loop& loop)
+      : FakeTransport(network, NodeId(9), loop), loop_(loop) {}
+
+  void call(NodeId to, io::Message message, io::Duration timeout, io::Reply reply) override {
+    timer_ = loop_.after(std::min<io::Duration>(timeout, 20s),
+                         [=, this, message = std::move(message), reply = std::move(reply)]() mutable {
+                           if (timeout < 20s) return reply(fail(ErrorCode::kOutcomeUnknown, "no reply in time"));
+                           FakeTransport::call(to, std::move(message), timeout, std::move(reply));
+                         });
+  }
+
+ private:
+  io::Loop& loop_;
+  io::Timer timer_;
+};
+
+TEST_F(RepairTest, HoldersThatAreAllSlowGetMoreTime) {
+  seal(3, {1, 2});
+  SlowTransport transport(network_, loop_);
+  const metadata::SegmentInfo sealed = logs()->segments[0];
+  std::optional<Status> outcome;
+  replication::SegmentCopier copier(
+      {.loop = loop_, .transport = transport, .store = node(3).store, .replicas = node(3).broker.replicas()},
+      {.segment = {.key = {logs()->id, sealed.id}, .base = sealed.base, .end = sealed.end, .hash = sealed.hash},
+       .next_epoch = logs()->last().opened(),
+       .sources = sealed.replicas},
+      [&](const Status& status) { outcome = status; });
+  copier.start();
+  run_for(2 * limits::kCallTimeout + 21s);
+  ASSERT_TRUE(outcome && *outcome);
+  EXPECT_EQ(copy(3)->hash(), copy(1)->hash());
 }
 
 TEST_F(RepairTest, ASourceThatRotsIsLeftForAnother) {
