@@ -15,6 +15,7 @@
 #include "broker/broker.h"
 #include "cursors/kafka_groups.h"
 #include "metadata/state/backup/backup.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/nodes/health.h"
 
 namespace walrus::broker {
@@ -102,8 +103,17 @@ void add_cursor_names(const admin::Call& call, const metadata::Groups& groups, s
   }
 }
 
+/// The same holds for a Kafka group that has committed in only some partitions.
+void add_kafka_names(const admin::Call& call, const metadata::View& view, PartitionId topic,
+                     std::set<std::string>& names) {
+  for (const std::string& name : metadata::groups_in_topic(view, topic)) {
+    const bool is_share = metadata::find_consumer_group(view, name)->type == metadata::GroupType::kShare;
+    if (!is_share && call.may_see_group(name)) names.insert(name);
+  }
+}
+
 void add_loss(const admin::Call& call, const metadata::View& view, const metadata::PartitionInfo& partition,
-              const Loss& loss, const std::set<std::string>& cursors_of_topic, DeletionPreview::Topic& to) {
+              const Loss& loss, const std::set<std::string>& groups_of_topic, DeletionPreview::Topic& to) {
   to.records += loss.before - loss.start;
   to.of_records += loss.end - loss.start;
   std::map<std::string, Offset> offsets;  // twins count once
@@ -118,7 +128,7 @@ void add_loss(const admin::Call& call, const metadata::View& view, const metadat
   cursors::add_kafka_groups(view, partition.id, loss.end, of_kafka);
   for (const cursors::GroupRow& group : of_kafka) add_group(group.name, group.offset);
   std::size_t absent = 0;
-  for (const std::string& name : cursors_of_topic) {
+  for (const std::string& name : groups_of_topic) {
     if (offsets.try_emplace(name, loss.start).second && ++absent > DeletionPreview::kMaxListedGroups) break;
   }
   for (const auto& [name, offset] : offsets) {
@@ -137,14 +147,14 @@ io::Flow<DeletionPreview> preview_deletions(PartitionReader& reader, admin::Call
   const metadata::ViewPtr view = call.metadata.view();
   std::vector<DeletionPreview::Topic> topics;
   std::vector<std::pair<std::size_t, metadata::PartitionPtr>> partitions;  // with the index of their deletion
-  std::vector<std::set<std::string>> cursor_names;                         // of each topic
+  std::vector<std::set<std::string>> group_names;                          // of each topic
   for (const admin::PlannedDeletion& deletion : deletions) {
-    cursor_names.emplace_back();
+    add_kafka_names(call, *view, deletion.topic->id, group_names.emplace_back());
     DeletionPreview::Topic& topic = topics.emplace_back(
         DeletionPreview::Topic{.name = deletion.topic->name, .begins_compaction = deletion.begins_compaction});
     for (std::uint32_t index = 0; index < deletion.topic->partitions; ++index) {
       metadata::PartitionPtr partition = view->find_partition(*deletion.topic, index);
-      if (partition) add_cursor_names(call, *view->groups(*partition), cursor_names.back());
+      if (partition) add_cursor_names(call, *view->groups(*partition), group_names.back());
       if (!partition || deletion.partition.value_or(index) != index) continue;
       if (metadata::is_available(*view, *partition)) {
         partitions.emplace_back(topics.size() - 1, std::move(partition));
@@ -159,7 +169,7 @@ io::Flow<DeletionPreview> preview_deletions(PartitionReader& reader, admin::Call
     const auto losses = co_await io::when_all<std::optional<Loss>>(some.size(), find);
     for (std::size_t i = 0; i < some.size(); ++i) {
       if (losses[i]) {
-        add_loss(call, *view, *some[i].second, *losses[i], cursor_names[some[i].first], topics[some[i].first]);
+        add_loss(call, *view, *some[i].second, *losses[i], group_names[some[i].first], topics[some[i].first]);
       }
       if (!losses[i]) ++topics[some[i].first].uncounted_partitions;
     }
