@@ -121,7 +121,8 @@ class Restores(DirectoryCase):
         self.assertIn(neighbours, self.refusal("--restore-from", self.bucket, "--drill", "--at", second))
 
     def test_trimmed_records_come_back_for_a_cursor_that_nobody_has_used(self):
-        before, client = self.checkpoint(), Client([self.server])
+        self.checkpoint()
+        before, client = str(int(time.time() * 1000)), Client([self.server])  # a time, since that checkpoint lacks two topics
         self.do("topic", "create", "used", "segment_entries=5")
         self.do("topic", "create", "open")  # its leader stays, and has the cursor in its memory
         for topic in ("t", "used", "open"):
@@ -215,7 +216,7 @@ class Restores(DirectoryCase):
         for consumer in consumers.values():
             consumer.close()
         self.assertEqual(re.findall(r"--to (\S+) -- (\w+)", advice), [("0:0", "new"), ("0:5", "old")])
-        self.assertIn("had not skipped records by the checkpoint: done", advice)
+        self.assertIn("skipped none of the restored records: done", advice)
 
     def test_a_preview_has_exact_counts_and_says_that_there_are_more_groups(self):
         self.do("topic", "create", "two", "-p", "2")
@@ -229,6 +230,25 @@ class Restores(DirectoryCase):
             self.assertEqual(re.findall(r"group (\w+) has not read (\d+)", said),
                              [(f"g{number:03}", "20" if number < 20 else "40") for number in range(100)])
             self.assertIn("More groups have not read them", said)
+
+    def test_a_preview_counts_the_partitions_in_which_a_kafka_group_has_not_committed(self):
+        self.do("topic", "create", "two", "-p", "2")
+        for partition in ("two", "two#1"):
+            put(self.server, partition, range(20))
+        consumer = confluent_kafka.Consumer({"bootstrap.servers": f"127.0.0.1:{self.server.kafka_port}", "group.id": "half"})
+        consumer.commit(offsets=[confluent_kafka.TopicPartition("two", 0, 15)], asynchronous=False)
+        consumer.close()
+        self.assertIn("half has not read 25 of them", self.do("topic", "trim", "two", "--before", "latest", "--dry-run"))
+
+    def test_a_named_checkpoint_without_the_topic_is_not_replaced_by_a_later_one(self):
+        before = self.checkpoint()
+        self.do("topic", "create", "young")
+        put(self.server, "young", range(20))
+        later = self.checkpoint()
+        self.do("topic", "trim", "young", "--before", "10", "--yes")
+        self.assertIn("has no topic young; name a later checkpoint", self.restore("young", "--at", before, code=1).stderr)
+        self.restore("young", "--at", later)
+        self.assertEqual(Client([self.server]).values("young"), list(range(20)))
 
     def test_a_restore_that_races_with_trims_succeeds_or_says_what_to_do(self):
         put(self.server, "t", range(100))

@@ -84,7 +84,9 @@ class RestoredGroups {
     return fmt::format(
         "{}{}\na group that was reset or deleted after the checkpoint may have skipped more than is said here: group "
         "reset with --to earliest lets it read everything again. Restart consumers that choose their own partitions",
-        others.empty() ? "" : "\nthese groups stay where they are, and had not skipped records by the checkpoint: ",
+        others.empty()
+            ? ""
+            : "\nthese groups stay where they are, and by the checkpoint had skipped none of the restored records: ",
         short_list(others));
   }
 

@@ -214,8 +214,8 @@ Status keep_trimmed(Snapshot& content, const metadata::View& view) {
   }
   if (any) return {};
   return fail(ErrorCode::kRefused,
-              "nothing was trimmed since the checkpoint. To undo an earlier deletion, give a time before it with --at. "
-              "For a copy, restore it under another name, with --as");
+              "nothing was trimmed since the checkpoint, so the topic has all that it had then. To undo an earlier "
+              "deletion, give a time before it with --at. For a copy, restore it under another name, with --as");
 }
 
 std::set<std::string> exceeded_limits(const Snapshot& content, const metadata::View& view, bool in_place,

@@ -179,6 +179,10 @@ io::Flow<Result<RestoredContent>> gather_content(const Context& context, Checkpo
                                                  metadata::ViewPtr view, metadata::TopicPtr existing,
                                                  SavedTopic found) {
   const TopicRestore& request = advice.request;
+  if (existing && request.names_checkpoint && found.id() == PartitionId()) {
+    co_return RestoredContent{.found = std::move(found),
+                              .others = "\nname a later checkpoint, or give a time in whole seconds"};
+  }
   if (existing) {
     WALRUS_CO_ASSIGN(found, co_await close_gap(context, names, view, existing, std::move(found)));
     co_return RestoredContent{.found = std::move(found)};
