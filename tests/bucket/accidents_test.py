@@ -1,4 +1,4 @@
-"""The ways out of accidents, as docs/operating/bucket-failures.md and timelines.md give them."""
+"""The ways out of accidents, as docs/operating/bucket-failures.md gives them."""
 
 import json
 import re
