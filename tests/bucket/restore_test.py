@@ -187,7 +187,8 @@ class Restores(DirectoryCase):
 
         def commit(offset):
             for group, partitions in groups.items():
-                consumers[group].commit(offsets=[confluent_kafka.TopicPartition("wide", each, offset) for each in partitions], asynchronous=False)
+                offsets = [confluent_kafka.TopicPartition("wide", each, offset) for each in partitions]
+                consumers[group].commit(offsets=offsets, asynchronous=False)
 
         commit(2)
         before = self.checkpoint()

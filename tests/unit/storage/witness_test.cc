@@ -52,6 +52,31 @@ TEST(WitnessFormat, TheOlderBlockCountsWhenTheNewerIsTorn) {
   EXPECT_EQ(wal::read_witness(*sim.disk, kNode, 0).error().code, ErrorCode::kCorrupt);
 }
 
+TEST(Witness, AnOlderFileOfAShardsPromisesIsNoticedAndAnOlderWitnessIsNoDamage) {
+  for (const bool witness_is_older : {false, true}) {
+    SimStore store(62);
+    ASSERT_TRUE(store.open());
+    const std::string path = witness_is_older ? layout::shard_witness(kNode, 0) : layout::shard_promises(kNode, 0);
+    std::string older;
+    for (const std::uint64_t topic : {21, 20}) {
+      if (topic == 20) older = store.disk->read_file(path).value();
+      store.segment(key_of(topic)).promise(Epoch(100), [](const Status& status) { EXPECT_TRUE(status); });
+      ASSERT_TRUE(append(store.segment(key_of(topic)), {"a record"}));
+      for (int i = 0; i < 300; ++i) {
+        ASSERT_TRUE(append(store.segment(), {std::string(1500, 'x')}));
+        if (i % 3 == 0) ASSERT_TRUE(store.wait_durable(store.segment()));
+      }
+      store.finish_writes();
+      store.world.run_for(2s);
+    }
+    ASSERT_TRUE(store.close());
+    ASSERT_TRUE(store.disk->replace_file(path, older));
+    ASSERT_TRUE(store.open());
+    EXPECT_EQ(store.report.promises_lost, !witness_is_older);
+    EXPECT_EQ(store.segment(key_of(20)).status().has_value(), witness_is_older);
+  }
+}
+
 TEST(LengthsFormat, HasItsGoldenBytesAndNoticesEachFlippedBit) {
   const LengthTable table{{kFirst, 1'000}, {kSecond, 0}};
   const std::string bytes = encode_lengths(table);
