@@ -6,20 +6,30 @@ source=$(realpath "$here/../..")
 build=$(realpath "$1")
 export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
 
-# bare_root <suite>: sets $root to a fresh one, which goes when the script ends. The mirror is that of this machine.
+# bare_root <suite> [architecture]: sets $root to a fresh one, which goes when the script ends. The mirror is that of this machine.
 bare_root() {
-  local kept=$build/roots/$1 mirror
+  local kept=$build/roots/$1${2:+-$2} mirror
   if [ ! -d "$kept" ]; then
     mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
     mkdir -p "$build/roots"
     rm -rf --one-file-system "$kept.new"
-    unshare --mount debootstrap --variant=minbase "$1" "$kept.new" "$mirror" >"$kept.log"
+    unshare --mount debootstrap --variant=minbase ${2:+"--arch=$2"} "$1" "$kept.new" "$mirror" >"$kept.log"
     cp /etc/hosts "$kept.new/etc/hosts"
     mv "$kept.new" "$kept"
   fi
   root=$(mktemp -d "$build/roots/try.XXXXXX")
   trap 'rm -rf --one-file-system "$root"' EXIT
   cp -a "$kept/." "$root"
+}
+
+# own_podman <folder>: Podman keeps its images there, and does not ask Docker's registry.
+own_podman() {
+  mkdir -p "$1"
+  export CONTAINERS_STORAGE_CONF=$1/storage.conf CONTAINERS_REGISTRIES_CONF=$1/registries.conf CONTAINERS_CONF=$1/containers.conf
+  printf '[storage]\ndriver = "overlay"\ngraphroot = "%s"\nrunroot = "%s"\n' "$1/images" "$1/run" >"$CONTAINERS_STORAGE_CONF"
+  printf '[[registry]]\nlocation = "docker.io"\nblocked = true\n' >"$CONTAINERS_REGISTRIES_CONF"
+  # Podman's default limits are above what a machine that is itself a container may set.
+  printf '[containers]\ndefault_ulimits = ["nofile=16384:16384", "nproc=4096:4096"]\n' >"$CONTAINERS_CONF"
 }
 
 inside() { unshare --mount --pid --fork --mount-proc="$root/proc" chroot "$root" "$@"; }

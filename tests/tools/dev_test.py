@@ -155,8 +155,8 @@ class Release(InFolder):
 
     def test_is_built_for_all_architectures_by_one_command(self):
         done = shell("source tools/dev/package.sh; dpkg() { echo amd64; }; package_native() { echo native $1; }; "
-                     "package_arm64() { echo arm64 $1; }; dev_package --arch all --try")
-        self.assertEqual(done.stdout, "native 1\narm64 1\n")
+                     "package_arm64() { echo arm64 $1; }; try_publishing() { echo publish; }; dev_package --arch all --try")
+        self.assertEqual(done.stdout, "native 1\narm64 1\npublish\n")
 
     def test_needs_a_clean_tree(self):
         self.write("new.cc", "")

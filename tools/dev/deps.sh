@@ -34,17 +34,20 @@ as_root() {
 
 apt_get() { as_root env DEBIAN_FRONTEND=noninteractive apt-get -q -o DPkg::Lock::Timeout=300 "$@"; }
 
-# install_plain <package…>. Debian starts Prometheus as a service, but the tests need only its programs. A service of that
-# name which the machine had before is left alone.
+# install_plain <package…>. Debian starts Prometheus and Docker's registry as services, but the tests need only their programs.
+# A service of that name which the machine had before is left alone.
 install_plain() {
-  local adds_service=
-  if [[ " $* " == *" prometheus "* ]] && ! systemctl cat prometheus.service >/dev/null 2>&1; then adds_service=1; fi
+  local service added=()
+  for service in prometheus docker-registry; do
+    if [[ " $* " == *" $service "* ]] && ! systemctl cat $service.service >/dev/null 2>&1; then added+=("$service"); fi
+  done
   apt_get install -y --no-install-recommends "$@"
-  [ -n "$adds_service" ] || return 0
-  say "turning off the service that the package prometheus has brought"
-  if ! { as_root update-rc.d prometheus disable && as_root invoke-rc.d prometheus stop; }; then
-    say "that failed; to do it by hand: systemctl disable --now prometheus"
-  fi
+  for service in ${added[@]+"${added[@]}"}; do
+    say "turning off the service that the package $service has brought"
+    if ! { as_root update-rc.d "$service" disable && as_root invoke-rc.d "$service" stop; }; then
+      say "that failed; to do it by hand: systemctl disable --now $service"
+    fi
+  done
 }
 
 # The newest version of a package that apt knows and that is at least this one; empty if there is none.

@@ -56,6 +56,11 @@ package_arm64() {
   step "golden files and conformance, under emulation" "$ROOT/tests/package/arm64_test" "$BUILD_ROOT"
 }
 
+try_publishing() {
+  ensure_deps publish
+  step "the image for both processors, through a registry" "$ROOT/tests/package/publish_test" "$BUILD_ROOT"
+}
+
 dev_package() {
   local own architecture try='' release=OFF
   own=$(dpkg --print-architecture) && architecture=$own
@@ -78,6 +83,7 @@ dev_package() {
     all)
       package_native "$try"
       [ "$own" = arm64 ] || package_arm64 "$try"
+      [[ $own == arm64 || -z $try ]] || try_publishing
       ;;
     *) fail "--arch takes arm64, all, or this machine's $own" ;;
   esac
