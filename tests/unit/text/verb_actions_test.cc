@@ -127,7 +127,7 @@ TEST_F(AuthorizerTest, AsksOfEveryVerbForAllItsRightsAndForNothingElse) {
 }
 
 TEST_F(AuthorizerTest, HasTheTableOfTheDocument) {
-  std::ifstream file(WALRUS_DOCS_DIR "/operating/security.md");
+  std::ifstream file(WALRUS_DOCS_DIR "/reference/text-protocol.md");
   std::string document(std::istreambuf_iterator<char>(file), {});
   document.erase(0, document.find("| request | needs |"));
   for (const Verb verb : protocol::all_verbs()) {
