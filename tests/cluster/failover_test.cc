@@ -122,7 +122,7 @@ TEST_F(Failover, OfAFrozenLeaderLeavesItNothingToAcknowledgeWhenItWakesUp) {
   for (std::uint64_t i = 0; i < kSent; ++i) frames += frame("PUT logs asleep-" + std::to_string(i));
   asleep.send_bytes(frames);  // these wait in the kernel for the node that believes it is the leader
   const std::string reply = probe_until_served(other);
-  const auto sealed = segments(other).front();
+  auto sealed = segments(other).front();
   thaw(frozen);
   ASSERT_EQ(reply, "OK");
   ASSERT_TRUE(sealed.at("sealed").get<bool>()) << sealed.dump();
@@ -135,7 +135,9 @@ TEST_F(Failover, OfAFrozenLeaderLeavesItNothingToAcknowledgeWhenItWakesUp) {
     if (answer != "OK" && !answer.starts_with("ERR outcome unknown")) refused.insert("asleep-" + std::to_string(i));
   }
   // Whatever the frozen node acknowledged went to the next segment; the sealed one is as it was.
-  EXPECT_EQ(segments(frozen).front(), sealed);
+  auto later = segments(frozen).front();
+  for (auto* segment : {&sealed, &later}) segment->erase("replicas");  // repair may have listed that node again
+  EXPECT_EQ(later, sealed);
   const auto log = read_all(other);
   EXPECT_EQ(std::ranges::count_if(log, [](const auto& record) { return record.starts_with("before-"); }), 50);
   for (const std::string& record : acknowledged) EXPECT_EQ(std::ranges::count(log, record), 1) << record;
