@@ -152,7 +152,8 @@ class Previews(SettingsCase):
     def test_the_count_is_not_below_what_is_deleted_with_uneven_sizes_and_times(self):
         node = self.start()
         self.cli(node, "topic", "create", "t", "segment_entries=100")
-        self.fill(node, "t", 500)
+        for _ in range(5):  # a batch is not split, so only then do the large records begin a segment
+            self.fill(node, "t", 100)
         self.cli(node, "produce", "t", stdin=50 * ("x" * 10_000 + "\n"))
         self.assertRegex(self.cli(node, "topic", "alter", "t", "retention.bytes=400000", "--dry-run"), r"up to 51\d of 550")
         producer = Producer({"bootstrap.servers": f"127.0.0.1:{node.kafka_port}"})
