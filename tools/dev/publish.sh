@@ -1,20 +1,20 @@
 # shellcheck shell=bash
 # ./dev publish IMAGE [--github] [--dry-run]: publishes what ./dev package --arch all has made.
 
-# gather_release <folder>: fills it with the files of both processors, and one list of checksums. Prints their version.
+# gather_release <folder>: fills it with the files of both processors, and one list of checksums.
 gather_release() {
-  local dist versions
+  local dist file
   for dist in "$BUILD_ROOT"/dist{,-arm64}; do
     (cd "$dist" && sha256sum --quiet --check SHA256SUMS) >&2 || fail "$dist is missing or incomplete" "./dev package --arch all makes it"
   done
   rm -rf "$1"
   mkdir -p "$1"
   for dist in "$BUILD_ROOT"/dist{,-arm64}; do (cd "$dist" && cut -c 67- SHA256SUMS | xargs cp -t "$1"); done
-  versions=$(printf '%s\n' "$1"/*.tar.gz | sed 's/.*walrus-\(.*\)-linux-.*/\1/' | sort -u)
-  [ "$(wc -l <<<"$versions")" -eq 1 ] || fail "the two processors have different versions: $(xargs <<<"$versions")" "run ./dev package --arch all again"
   # GitHub renames a file with a tilde, and its checksum would then name no file.
-  (cd "$1" && for dist in *~*; do [ ! -f "$dist" ] || mv "$dist" "${dist//\~/.}"; done && sha256sum -- * >../SHA256SUMS && mv ../SHA256SUMS .)
-  printf '%s' "$versions"
+  for file in "$1"/*~*; do
+    [ ! -f "$file" ] || mv "$file" "$1/$(basename "$file" | tr '~' .)"
+  done
+  (cd "$1" && sha256sum -- * >SHA256SUMS)
 }
 
 # Lets the kernel run programs for ARM with QEMU, also in containers, as the steps of the Dockerfile need.
@@ -57,7 +57,9 @@ dev_publish() {
   [[ $image == */* && ${image##*/} != *:* ]] || fail "./dev publish needs the image's name with its registry, and without a tag" "such as registry.example/walrus"
   [ "$(dpkg --print-architecture)" = amd64 ] || fail "./dev publish runs on x86-64"
   release=$(realpath -m "$BUILD_ROOT/release-files")
-  version=$(gather_release "$release")
+  gather_release "$release"
+  version=$(printf '%s\n' "$release"/*.tar.gz | sed 's/.*walrus-\(.*\)-linux-.*/\1/' | sort -u)
+  [ "$(wc -l <<<"$version")" -eq 1 ] || fail "the two processors have different versions: $(xargs <<<"$version")" "run ./dev package --arch all again"
   [[ -z $github || ${GITHUB_REF_NAME:-v$version} == "v$version" ]] || fail "the tag is $GITHUB_REF_NAME, but the files have the version $version"
   build_images "$image:$version"
   if [ -n "$dry_run" ]; then
