@@ -336,4 +336,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value | humanize }} logins a second fail in {{ $labels.job }}."
-          description: "A client has a wrong password or token, or somebody is guessing. The audit log has the addresses."
+          description: "A client has a wrong password or token, or somebody is guessing. The node's log has the addresses."
