@@ -104,7 +104,7 @@ void DiskQueue::look_up_reads() {
   std::vector<RequestPtr> hits;
   for (std::uint64_t bytes = 0; !lookups_.empty() && bytes < kCachedBytesPerTurn; lookups_.pop_front()) {
     auto& [disk_class, request] = lookups_.front();
-    const bool is_whole = request->take_cached(scheduler_->piece_bytes());
+    const bool is_whole = request->take_cached(scheduler_->piece_bytes(disk_class));
     bytes += request->started;
     if (is_whole) {
       hits.push_back(std::move(request));
@@ -205,7 +205,7 @@ DiskScheduler::Piece DiskQueue::next_piece(DiskClass disk_class, const Request& 
   if (request.is_sync()) {
     ++piece.cost.operations;
   } else {
-    const std::uint64_t unit = scheduler_->piece_bytes();
+    const std::uint64_t unit = scheduler_->piece_bytes(disk_class);
     const std::uint64_t left = request.size - request.started;
     std::uint64_t length = std::min(left, std::max(unit, urgent_room / unit * unit));
     // The kernel writes back whole folios, which are aligned to their size.

@@ -46,7 +46,7 @@ class DiskQueue final : private DiskScheduler::Client {
 
   /// Writers wait for the flusher, or soon will: up to `bytes` of DiskClass::kFlush may be in flight without a turn.
   void set_urgent_flush_bytes(std::uint64_t bytes);
-  bool is_flush_urgent() const { return max_urgent_ >= scheduler_->piece_bytes(); }
+  bool is_flush_urgent() const { return max_urgent_ >= scheduler_->piece_bytes(DiskClass::kFlush); }
 
   const DiskScheduler& scheduler() const { return *scheduler_; }
 

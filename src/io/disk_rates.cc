@@ -33,6 +33,8 @@ constexpr Duration kLongestTrialInterval = std::chrono::seconds(32);
 constexpr Duration kTrialsRestartAfter = std::chrono::seconds(5);
 /// A disk that is saturated below this rate is slow beyond doubt.
 constexpr std::uint64_t kMinRateForTrial = 60'000'000;
+/// More writers can make runs pay, so a disk on which they did not gets them again after this time, until a trial.
+constexpr Duration kRateWithRunsLasts = std::chrono::minutes(1);
 
 Duration time_for(std::uint64_t amount, std::uint64_t per_second) {
   if (per_second == 0) return Duration(0);
@@ -100,8 +102,22 @@ void Throughput::on_idle(TimePoint from, TimePoint to) {
   idle_ += std::max(to - std::max(from, sample_began_), Duration(0));
 }
 
+void Throughput::on_fast_disk() {
+  rate_at_saturation_ = 0;
+  trial_interval_ = Duration(0);
+}
+
+std::optional<std::uint64_t> Throughput::rate_with_runs(TimePoint now) const {
+  return now < runs_expire_at_ ? std::optional(rate_with_runs_) : std::nullopt;
+}
+
 void Throughput::judge_saturation(bool has_queue, TimePoint now) {
-  if (!is_saturated_ || rate_at_saturation_ == 0) rate_at_saturation_ = bytes_per_second_;
+  const bool had_runs = is_saturated_ && rate_at_saturation_ != 0;
+  if (!had_runs) rate_at_saturation_ = bytes_per_second_;
+  if (had_runs && has_queue) {
+    rate_with_runs_ = (3 * rate_with_runs(now).value_or(bytes_per_second_) + bytes_per_second_) / 4;
+    runs_expire_at_ = now + kRateWithRunsLasts;
+  }
   // While writers wait for another replica the disk is idle, which is no collapse.
   const Duration passed = now - sample_began_;
   const auto busy_percent = static_cast<std::uint64_t>(100 * std::max(passed - idle_, Duration(0)) / passed);

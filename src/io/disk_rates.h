@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "io/disk_class.h"
 #include "io/loop.h"
@@ -57,8 +58,9 @@ class Throughput {
   /// `total` is the cost of all that the disk has done so far. `writers_queue`: the writers have more in flight than
   /// it serves at once. `was_saturated`: in the last seconds.
   void observe(DiskCost total, bool writers_queue, bool was_saturated, TimePoint now);
-  /// The store applies no remedy, so a fall of the throughput from here on is the disk's own, and no collapse.
-  void forget_rate_at_saturation() { rate_at_saturation_ = 0; }
+  /// The store writes no runs (docs/internals/adr/0038) to a fast disk. So a fall of the throughput from here on is the
+  /// disk's own, and no collapse; and trials begin anew when the disk seems slow again.
+  void on_fast_disk();
   void on_idle(TimePoint from, TimePoint to);
 
   /// Of the last sample.
@@ -70,6 +72,8 @@ class Throughput {
   bool is_paused(TimePoint now) const { return now < unsaturated_until_; }
   /// The highest rate since the disk became saturated.
   std::uint64_t saturated_peak() const { return saturated_peak_; }
+  /// What the disk has delivered while writers waited for runs. Nothing if that was long ago, under another load.
+  std::optional<std::uint64_t> rate_with_runs(TimePoint now) const;
   /// The highest rate of the last few minutes.
   std::uint64_t peak_bytes_per_second() const;
 
@@ -86,6 +90,8 @@ class Throughput {
   bool is_saturated_ = false;
   bool was_low_ = false;  // the last sample was far below rate_at_saturation_
   std::uint64_t rate_at_saturation_ = 0;
+  std::uint64_t rate_with_runs_ = 0;  // a moving average
+  TimePoint runs_expire_at_{};        // of rate_with_runs_
   TimePoint unsaturated_until_{};
   TimePoint queued_at_{};  // the end of the last sample in which the writers mostly queued
   TimePoint next_trial_{};

@@ -49,6 +49,13 @@ std::uint64_t DiskScheduler::weight_of(DiskCost cost) const {
   return std::max(cost.bytes, cost.operations * (options_.piece_bytes / 4));
 }
 
+/// A fast disk's least window holds a whole write of a segment file. Cutting that in two would double its operations,
+/// and its hand-overs to the kernel's threads.
+std::uint64_t DiskScheduler::piece_bytes(DiskClass disk_class) const {
+  if (disk_class == DiskClass::kFlush && is_fast()) return kMaxPieceFactor * options_.piece_bytes;
+  return piece_bytes_.load(std::memory_order_relaxed);
+}
+
 bool DiskScheduler::ask(Client& client, const Piece& piece, TimePoint now) {
   const std::lock_guard lock(mutex_);
   if (const auto since = std::exchange(idle_since_, std::nullopt)) throughput_.on_idle(*since, now);
@@ -208,7 +215,7 @@ void DiskScheduler::learn(const std::optional<DiskProbe>& probe, TimePoint now) 
   }
   DiskCost done = total_cost();
   done.bytes -= std::min(bytes_in_flight_ + wal_bytes_.load(std::memory_order_relaxed), done.bytes);
-  if (is_fast()) throughput_.forget_rate_at_saturation();
+  if (is_fast()) throughput_.on_fast_disk();
   throughput_.observe(done, writers_queue(now), is_saturated(now), now);
   other_work_.observe(bytes_of_other_work(), now);
   if (throughput_.is_saturated()) saturated_until_ = now + kSaturationLasts;
@@ -217,7 +224,7 @@ void DiskScheduler::learn(const std::optional<DiskProbe>& probe, TimePoint now) 
   if (probe && probe->bytes >= options_.piece_bytes) {
     piece_latency = std::max(probe->latency, window_.unloaded_latency(probe->operation));
   }
-  speed_.on_throughput(throughput_.bytes_per_second(), throughput_.is_saturated(), piece_latency, now);
+  speed_.on_throughput(throughput_, piece_latency, now);
 }
 
 void DiskScheduler::on_wal_latency(Duration latency, TimePoint now) {

@@ -78,7 +78,7 @@ class DiskScheduler {
   /// The cost of a piece in bytes of the window. A small request takes a volume as long as a quarter of a piece.
   std::uint64_t weight_of(DiskCost cost) const;
   /// The size to cut requests to. It grows with the window, and with the speed of the disk.
-  std::uint64_t piece_bytes() const { return piece_bytes_.load(std::memory_order_relaxed); }
+  std::uint64_t piece_bytes(DiskClass disk_class) const;
   Duration deadline(DiskOperation operation) const;
 
   bool is_fast() const { return speed_.is_fast(); }

@@ -21,6 +21,13 @@ constexpr Duration kFastLasts = std::chrono::seconds(5);
 /// The rest of a longer time between two requests is no use of the disk.
 constexpr Duration kMaxGapInUse = std::chrono::milliseconds(100);
 
+/// Runs halve the bytes of a record. If they also take a third off the disk's rate, what is left of their gain is not
+/// worth their operations and processor time: the disk's syncs limit them, and not its bandwidth.
+std::uint64_t rate_of_fast_disk(std::optional<std::uint64_t> rate_with_runs) {
+  if (!rate_with_runs) return kFastBytesPerSecond;
+  return std::clamp(*rate_with_runs * 3 / 2, kSlowBytesPerSecond, kFastBytesPerSecond);
+}
+
 }  // namespace
 
 DiskSpeed::DiskSpeed(std::uint64_t stated_bytes_per_second) : is_stated_(stated_bytes_per_second != 0) {
@@ -35,11 +42,12 @@ void DiskSpeed::on_wal_latency(Duration latency, bool is_saturated, TimePoint no
   judge(latency < kFastWalLatency && !is_saturated, now);
 }
 
-void DiskSpeed::on_throughput(std::uint64_t bytes_per_second, bool is_saturated, std::optional<Duration> piece_latency,
-                              TimePoint now) {
+void DiskSpeed::on_throughput(const Throughput& throughput, std::optional<Duration> piece_latency, TimePoint now) {
+  const std::uint64_t bytes_per_second = throughput.bytes_per_second();
+  const bool is_saturated = throughput.is_saturated();
   if (is_saturated && bytes_per_second < kSlowBytesPerSecond && !is_stated_) fast_for_ = Duration(0);
   const bool responds_fast = piece_latency && *piece_latency < kFastLatency && !is_saturated;
-  judge(responds_fast || bytes_per_second >= kFastBytesPerSecond, now);
+  judge(responds_fast || bytes_per_second >= rate_of_fast_disk(throughput.rate_with_runs(now)), now);
 }
 
 bool DiskSpeed::is_volume() const { return slow_writes_.load(std::memory_order_relaxed) == kSlowWritesOfAVolume; }

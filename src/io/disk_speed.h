@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "io/disk_rates.h"
 #include "io/loop.h"
 
 namespace walrus::io {
@@ -19,9 +20,8 @@ class DiskSpeed {
 
   /// For each write of a write-ahead log that has succeeded. `is_saturated`: the disk's bandwidth limits the writers.
   void on_wal_latency(Duration latency, bool is_saturated, TimePoint now);
-  /// `bytes_per_second` is the recent throughput. `piece_latency` is that of a whole piece, if one has just ended.
-  void on_throughput(std::uint64_t bytes_per_second, bool is_saturated, std::optional<Duration> piece_latency,
-                     TimePoint now);
+  /// `piece_latency` is that of a whole piece, if one has just ended.
+  void on_throughput(const Throughput& throughput, std::optional<Duration> piece_latency, TimePoint now);
 
   /// Processor time is scarcer than this disk's bandwidth.
   bool is_fast() const { return fast_for_.load(std::memory_order_relaxed) > Duration(0); }

@@ -58,6 +58,8 @@ class Node {
     positions_.resize(partitions);
   }
 
+  void set_limits(testing_fakes::VolumeLimits limits) { volume_.set_limits(limits); }
+
   /// Appends to the partitions in turn, in a burst after each `pause`.
   std::uint64_t write_paced(std::uint64_t bytes_per_second, io::Duration time, io::Duration pause = 10ms) {
     std::uint64_t bytes = 0;
@@ -159,6 +161,17 @@ DeviceCosts writes_at_full_speed(std::size_t records, std::uint64_t batches_in_f
   return node.count([&] { return node.write_at_full_speed(batches_in_flight, 5s); });
 }
 
+/// The writers of 16 KB batches saturate a disk that is not a cloud volume.
+DeviceCosts writes_at_full_speed_on(testing_fakes::VolumeLimits disk) {
+  Node node(12, 15, false);
+  node.set_limits(disk);
+  node.write_at_full_speed(10, 4s);
+  return node.count([&] { return node.write_at_full_speed(10, 8s); });
+}
+constexpr testing_fakes::VolumeLimits kLocalSsd{600'000'000, 50'000, 200us, 0ms};
+/// As one node's part of such a disk: it has bandwidth to spare when it runs out of syncs.
+constexpr testing_fakes::VolumeLimits kSharedSsd{200'000'000, 1'500, 500us, 0ms};
+
 /// As on one of three nodes: 300 requests a second, each with a record for a third of the partitions.
 DeviceCosts small_batches(std::uint32_t shards) {
   Node node(99, 1, false, shards);
@@ -197,6 +210,8 @@ const std::vector<std::pair<std::string, std::function<DeviceCosts()>>> kLoads =
     {"16k-batches-at-30-mb-s", [] { return paced_writes(12, 15, 30 * kMb, 8s); }},
     {"16k-batches-full-speed", [] { return writes_at_full_speed(15, 10); }},
     {"16k-batches-one-producer", [] { return writes_at_full_speed(15, 5); }},
+    {"full-speed-on-local-ssd", [] { return writes_at_full_speed_on(kLocalSsd); }},
+    {"full-speed-on-shared-ssd", [] { return writes_at_full_speed_on(kSharedSsd); }},
     {"900k-batches-full-speed", [] { return writes_at_full_speed(880, 1); }},
     {"1000-partitions-10-mb-s", [] { return paced_writes(1'000, 1, 10 * kMb, 60s); }},
     {"11-mb-s-on-1-shard", [] { return small_batches(1); }},

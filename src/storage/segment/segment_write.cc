@@ -86,7 +86,7 @@ void SegmentWrite::write_cached(const Ptr& self, std::uint64_t position) {
     copy_joined(self->batches_, joined.get());
     self->batches_ = {SharedBytes(joined, {joined.get(), bytes})};
   }
-  const std::uint64_t piece = self->files_.queue.scheduler().piece_bytes();
+  const std::uint64_t piece = self->files_.queue.scheduler().piece_bytes(self->files_.disk_class);
   std::string_view rest = self->batches_.front().view();
   while (rest.size() > piece) {
     const std::size_t length = piece - position % piece;

@@ -255,6 +255,45 @@ TEST_F(DiskLoads, SaturationPausesForATrialAtGrowingIntervals) {
   EXPECT_LE(paused, 5 * 300ms);
 }
 
+class SaturatedDisk : public DiskLoads {
+ protected:
+  SaturatedDisk() {
+    for (int write = 0; write < 4; ++write) flood_wal();
+    keep_writing(add_shard(), DiskClass::kFlush);
+  }
+
+  /// The share of `time` in which the store would write runs. The disk then has the rate `with_runs`.
+  double share_of_runs(Duration time, std::int64_t with_runs, std::int64_t without_runs) {
+    constexpr Duration kStep = 10ms;
+    int steps_with_runs = 0;
+    for (auto steps = time / kStep; steps > 0; --steps) {
+      const bool has_runs = scheduler_->is_saturated(world_.now()) && !scheduler_->is_fast();
+      steps_with_runs += has_runs ? 1 : 0;
+      volume_.set_limits({.bytes_per_second = has_runs ? with_runs : without_runs});
+      world_.run_for(kStep);
+    }
+    return steps_with_runs / static_cast<double>(time / kStep);
+  }
+};
+
+TEST_F(SaturatedDisk, CountsAsFastIfRunsTakeMuchOfItsRate) {
+  EXPECT_LT(share_of_runs(5min, 110'000'000, 200'000'000), 0.1);
+}
+
+TEST_F(SaturatedDisk, KeepsItsRunsIfTheyTakeLittleOfItsRate) {
+  EXPECT_GT(share_of_runs(1min, 170'000'000, 200'000'000), 0.95);
+}
+
+TEST_F(SaturatedDisk, KeepsItsRunsBelowTheRateOfAnyFastDisk) {
+  EXPECT_GT(share_of_runs(1min, 75'000'000, 125'000'000), 0.95);
+}
+
+TEST_F(SaturatedDisk, GetsItsRunsBackWhenTheyPayAgain) {
+  ASSERT_LT(share_of_runs(20s, 110'000'000, 200'000'000), 0.2);
+  share_of_runs(1min, 190'000'000, 200'000'000);
+  EXPECT_GT(share_of_runs(1min, 190'000'000, 200'000'000), 0.95);
+}
+
 TEST(DiskWindow, DoesNotTakeItsOwnQueueForTheLatencyOfTheDisk) {
   constexpr std::uint64_t kPiece = 128 << 10;
   DiskWindow window(kPiece);

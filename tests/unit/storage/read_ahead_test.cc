@@ -133,7 +133,7 @@ TEST_F(ReadsOfAVolume, ASmallReadBringsOnlyOnePieceWithIt) {
   volume_.drop_cache();
   read_next(1);
   world_.run_for(100ms);
-  EXPECT_LE(volume_.counts().read_bytes, 2 * scheduler_->piece_bytes());
+  EXPECT_LE(volume_.counts().read_bytes, 2 * scheduler_->piece_bytes(io::DiskClass::kReads));
 }
 
 }  // namespace
