@@ -33,7 +33,7 @@ public class Load {
       Load load = new Load(words[1], words[2]);
       int[] numbers = Arrays.stream(words).skip(3).mapToInt(Integer::parseInt).toArray();
       System.out.println(switch (words[0]) {
-        case "create" -> load.create(numbers[0]);
+        case "create" -> load.create(numbers[0], numbers[1] != 0);
         case "produce" -> load.produce(numbers[0], numbers[1]);
         case "consume" -> load.consume(numbers[0]);
         case "paced" -> load.paced(numbers[0], numbers[1]);
@@ -76,7 +76,7 @@ public class Load {
 
   /** Latencies come in nanoseconds and are printed in milliseconds. */
   static String result(int count, long began, long... latencies) {
-    StringBuilder json = new StringBuilder("{\"rate\": " + count * 1e9 / (System.nanoTime() - began));
+    StringBuilder json = new StringBuilder("{\"records\": " + count + ", \"rate\": " + count * 1e9 / (System.nanoTime() - began));
     Arrays.sort(latencies);
     for (String percent : latencies.length == 0 ? List.<String>of() : List.of("50", "90", "99", "99.9")) {
       json.append(", \"p" + percent + "\": " + latencies[(int) (latencies.length * Double.parseDouble(percent) / 100)] / 1e6);
@@ -84,11 +84,12 @@ public class Load {
     return json + "}";
   }
 
-  String create(int replicas) throws Exception {
+  String create(int replicas, boolean synced) throws Exception {
     try (Admin admin = Admin.create(settings(Map.of()))) {
       long deadline = System.nanoTime() + TIMEOUT.toNanos();
       while (admin.describeCluster().nodes().get().size() < replicas && System.nanoTime() < deadline) Thread.sleep(100);
-      admin.createTopics(List.of(new NewTopic(topic, PARTITIONS, (short) replicas))).all().get();
+      Map<String, String> configs = synced ? Map.of("flush.messages", "1") : Map.of();
+      admin.createTopics(List.of(new NewTopic(topic, PARTITIONS, (short) replicas).configs(configs))).all().get();
     }
     producer(Map.of()).close();
     return "{}";

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from bench_kafka_streams import Cluster, Figures
 from launch.clusters import WalrusNode, walrus_nodes
 from launch.servers import Programs, Trouble, ask, until
+from steady_state import rest
 
 
 def command(node: WalrusNode, text: str) -> None:
@@ -15,7 +16,9 @@ def command(node: WalrusNode, text: str) -> None:
 
 
 def one_round(folder: str, programs: Programs) -> dict[str, Figures]:
-    with walrus_nodes(folder, programs, 3, ["--bucket", tempfile.mkdtemp(dir=folder), "--monitor-check-ms", "500"]) as nodes:
+    # A bucket on the nodes' own disk would load it with writes that no node schedules.
+    with (tempfile.TemporaryDirectory(dir="/dev/shm") as bucket,
+          walrus_nodes(folder, programs, 3, ["--bucket", bucket, "--monitor-check-ms", "500"]) as nodes):
         first, _, third = nodes
         cluster = Cluster(programs["franz-load"], nodes)
         bulk, other = cluster.create("bulk", 12), cluster.create("other", 12)
@@ -32,11 +35,14 @@ def one_round(folder: str, programs: Programs) -> dict[str, Figures]:
             until(lambda: sum(node.counter("walrus_cleaner_passes_total") for node in nodes) >= 12, "each partition is cleaned")
 
         cluster.run([bulk, "-write=0"], [bulk, "-write=0"])
-        figures = {"nothing": cluster.run([other, "-write=2000"])[0], "uploads": beside(lambda: command(first, "CHECKPOINT"))}
+        figures = {"nothing": cluster.run_from_rest([other, "-write=2000"])[0], "uploads": beside(lambda: command(first, "CHECKPOINT"))}
         third.end_process()
         Cluster(programs["franz-load"], nodes[:2]).run([bulk, "-write=0"], [bulk, "-write=0"])
+        rest()
         third.start()
-        return figures | {"repair": beside(repair), "cleaning": beside(clean)}
+        figures["repair"] = beside(repair)
+        rest()
+        return figures | {"cleaning": beside(clean)}
 
 
 def measure_background(folder: str, programs: Programs, rounds: int) -> None:

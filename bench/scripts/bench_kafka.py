@@ -22,12 +22,14 @@ from typing import Any, NamedTuple
 
 from apache_kafka import LIBRARIES, VERSION, ApacheKafka, fetch_jars
 from bench_background import measure_background
+from bench_cleaning import cleaning
 from bench_kafka_cluster import NODES, compare
 from bench_kafka_streams import CONDITIONS, compare_streams
 from bench_kafka_volumes import VOLUMES, compare_on_volumes
 from launch.clusters import processor_seconds
 from launch.servers import Programs, Server, Trouble, Walrus, free_ports
 from measuring import busy, machine
+from steady_state import fill_page_cache, rest, warm_up
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 TOOLS = f"org.apache.kafka:kafka-tools:{VERSION}"
@@ -99,9 +101,18 @@ class Client:
         return f"{folder}/franz-load"
 
     def franz(self, server: Server, *arguments: str) -> dict[str, float]:
+        rest()
         before = processor_seconds([server])
         result: dict[str, float] = json.loads(self.run(self.franz_load, f"-addr=127.0.0.1:{server.port}", *arguments))
         return result | {"memory": resident_mib(server), "processor": processor_seconds([server]) - before}
+
+    def clean(self, server: Server, records: int, writer_seconds: float = 0) -> dict[str, float]:
+        with cleaning(self.franz_load, server, records, writer_seconds) as job:
+            job.await_filled()
+            rest()
+            before = processor_seconds([server])
+            job.await_start()
+            return job.await_end() | {"memory": resident_mib(server), "processor": processor_seconds([server]) - before}
 
     def run(self, *command: str) -> str:
         done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=1200)
@@ -134,24 +145,30 @@ def measure_row(client: Client, server: Server, row: Row, records: int) -> dict[
     client.create_topic(server, row.partitions)
     if row.waits:
         records //= 20
-    client.load("produce", server, row, records // 5)  # Java compiles Kafka's code meanwhile
+    what, step_records = ("consume", records) if row.reads else ("produce", records // 5)
     if row.reads:
         client.load("produce", server, row, records)
-        client.load("consume", server, row, records)
+
+    def step() -> int:
+        client.load(what, server, row, step_records)
+        return step_records
+
+    warm_up([server], row.title, step)
+    rest()
     before = processor_seconds([server])
-    result = client.load("consume" if row.reads else "produce", server, row, records)
+    result = client.load(what, server, row, records)
     p99 = {"p99": result["latency_ns"]["p99"] / 1e6} if "latency_ns" in result else {}
     return {"rate": result["records_per_second"], "memory": resident_mib(server), "processor": processor_seconds([server]) - before} | p99
 
 
 def measure(client: Client, server: Server, name: str, records: int) -> Figures:
     if name == "transactions":
-        client.franz(server, "-producers=64", "-for=20s")  # Java compiles Kafka's code meanwhile
+        warm_up([server], name, lambda: client.franz(server, "-producers=64", "-for=4s")["rate"] * 4)
         return {title: client.franz(server, *arguments) for title, arguments in TRANSACTIONS.items()}
     if name == "cleaning":
-        client.franz(server, f"-clean={records // 10}", "-for=1s")  # warms Kafka's code up, too
+        warm_up([server], name, lambda: client.clean(server, records // 10)["bytes"] / 1024)
         title = f"cleaning {records // 2:,} records of 1 KiB to a quarter; p99 of a writer of another topic"
-        return {title: client.franz(server, f"-clean={records // 2}", "-for=3s")}
+        return {title: client.clean(server, records // 2, writer_seconds=3)}
     return {row.title: measure_row(client, server, row, records) for row in ROWS if row.name == name}
 
 
@@ -195,7 +212,7 @@ def main() -> None:
     except Trouble as trouble:
         sys.exit(f"not measured: {trouble}")
     client = Client(programs, pathlib.Path(chosen.directory))
-    with tempfile.TemporaryDirectory(dir=chosen.directory, prefix="bench-kafka-") as folder:
+    with tempfile.TemporaryDirectory(dir=chosen.directory, prefix="bench-kafka-") as folder, tempfile.TemporaryFile(dir=folder) as holes:
         servers: dict[str, Callable[[], Server]] = {
             "walrusd": lambda: WalrusForKafka(folder, programs),
             "Kafka, synced": lambda: ApacheKafka(folder, jars, synced=True),
@@ -205,6 +222,7 @@ def main() -> None:
             servers = {"walrusd": servers["walrusd"],
                        "the other walrusd": lambda: WalrusForKafka(folder, {"walrusd": str(chosen.against.resolve())})}
         for name in chosen.only or NAMES:
+            fill_page_cache(holes)
             if name in CLUSTER_NAMES:
                 try:
                     if name in NODES:
@@ -222,6 +240,7 @@ def main() -> None:
             for number in range(chosen.rounds):
                 for label, make in servers.items():
                     print(f"{name}, round {number + 1} of {chosen.rounds}: {label}", file=sys.stderr)
+                    fill_page_cache(holes)
                     try:
                         with make() as server:
                             for title, figures in measure(client, server, name, chosen.records).items():

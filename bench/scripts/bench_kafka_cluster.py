@@ -1,27 +1,32 @@
 """The rows of `./dev bench kafka` with Kafka's Java client: 12 partitions, a replica on every node, acks=all, records of 1 KiB."""
 import contextlib
+import functools
 import json
-import os
 import pathlib
+import ssl
 import statistics
 import subprocess
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple
 
 from bench_raw_reader import read_topic
-from launch.clusters import kafka_nodes, kafka_port, proc_sum, processor_seconds, walrus_nodes
+from launch.clusters import configure_kafka_nodes, kafka_port, proc_sum, processor_seconds, running, walrus_nodes
 from launch.servers import Programs, Server, Trouble
 from measuring import Panel, draw
+from steady_state import rest, warm_up
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2] / "bench/kafka/Load.java"
-NODES = {"three-nodes": 3, "java-consume": 1}  # by the name for --only
+NODES = {"three-nodes": 3, "one-node": 1}  # by the name for --only
 RATES = (2_000, 20_000)
 RAW_READS = "reads by a client that only counts records"
-RAW_PASSES = 5
+RAW_PASSES = 10
+ROUND_TRIPS = "round trips from producer to consumer"
 PERCENTILES = ("p50", "p90", "p99", "p99.9")
 COLUMNS = {"p50": "p50, ms", "p99": "p99, ms", "p99.9": "p99.9, ms", "processor": "processor, s/GB",
-           "client": "the client's, s/GB", "written": "bytes written for each stored", "memory": "peak memory, MiB"}
+           "client": "the client's, s/GB", "written": "bytes written for each stored", "read": "from the disk for each read",
+           "memory": "peak memory, MiB"}
 
 Figures = dict[str, float]
 Results = dict[str, dict[str, list[Figures]]]  # by workload and server
@@ -50,39 +55,56 @@ class JavaClient:
             figures["client"] = (processor_seconds([self.process]) - client) / (numbers[0] * 1024 / 1e9)
         if command == "produce":
             figures["written"] = (proc_sum(nodes, "io", "write_bytes") - written) / (numbers[0] * 1024 * len(nodes))
-            os.sync()  # what Kafka has left in the page cache must not slow the next measurement down
         return figures | {"memory": proc_sum(nodes, "status", "VmHWM") / 1024}
 
 
-def raw_reads(nodes: Sequence[Server], topic: str) -> Figures:
-    """The Java client's work for each record takes a core, and hides what the servers can do."""
-    processor, client = processor_seconds(nodes), time.process_time()
-    records, seconds = read_topic(kafka_port(nodes), topic, RAW_PASSES)
-    gigabytes = records * 1024 / 1e9
-    return {"rate": records / seconds, "processor": (processor_seconds(nodes) - processor) / gigabytes,
-            "client": (time.process_time() - client) / gigabytes, "memory": proc_sum(nodes, "status", "VmHWM") / 1024}
+class Contender(NamedTuple):
+    nodes: Sequence[Server]
+    tls_port: int  # 0: none
+    is_synced_kafka: bool = False  # its topics have flush.messages=1
+
+
+class Round:
+    """The workloads on one new topic. Each is a function that returns its figures."""
+
+    def __init__(self, client: JavaClient, contender: Contender, tls: ssl.SSLContext, topic: str, records: int) -> None:
+        self.client, self.contender, self.nodes, self.topic = client, contender, contender.nodes, topic
+        client.run(self.nodes, "create", topic, len(self.nodes), int(contender.is_synced_kafka))
+        small_batches = {"writes, batches of 16 KB": self.java("produce", records, 16_384)}
+        reads = {"reads by the Java client": self.java("consume", records), RAW_READS: lambda: self.raw_reads(kafka_port(self.nodes))}
+        if contender.tls_port:
+            reads[f"{RAW_READS}, with TLS"] = lambda: self.raw_reads(contender.tls_port, tls)
+        other_writes = {"writes, batches of 1 MB": self.java("produce", records, 1_000_000),
+                        ROUND_TRIPS: self.java("round-trips", records // 100),
+                        **{paced_title(rate): self.java("paced", rate * records // 100_000, rate) for rate in RATES}}
+        commits = {"offset commits, 64 groups": self.java("commit", records // 2000, 64)}
+        # A topic's flush.messages changes neither reads nor commits.
+        self.workloads = small_batches | (other_writes if contender.is_synced_kafka else reads | other_writes | commits)
+
+    def java(self, command: str, *numbers: int) -> Callable[[], Figures]:
+        return lambda: self.client.run(self.nodes, command, self.topic, *numbers)
+
+    def raw_reads(self, port: int, tls: ssl.SSLContext | None = None) -> Figures:
+        """The Java client's work for each record takes a core, and hides what the servers can do."""
+        processor, client, read = processor_seconds(self.nodes), time.process_time(), proc_sum(self.nodes, "io", "read_bytes")
+        records, seconds = read_topic(port, self.topic, RAW_PASSES, tls)
+        gigabytes = records * 1024 / 1e9
+        return {"records": records, "rate": records / seconds, "processor": (processor_seconds(self.nodes) - processor) / gigabytes,
+                "client": (time.process_time() - client) / gigabytes, "memory": proc_sum(self.nodes, "status", "VmHWM") / 1024,
+                "read": (proc_sum(self.nodes, "io", "read_bytes") - read) / 1e9 / gigabytes}
+
+    def warm_up(self) -> None:
+        for title, workload in self.workloads.items():
+            warm_up(self.nodes, title, functools.partial(lambda run: run()["records"], workload))
+
+    def measure(self) -> Iterator[tuple[str, Figures]]:
+        for title, workload in self.workloads.items():
+            rest()
+            yield title, workload()
 
 
 def paced_title(rate: int) -> str:
     return f"writes at {rate:,} records/s"
-
-
-def one_round(client: JavaClient, nodes: Sequence[Server], topic: str, records: int) -> dict[str, Figures]:
-    client.run(nodes, "create", topic, len(nodes))
-    workloads = {"writes, batches of 16 KB": ("produce", [records, 16_384]), "first read": ("consume", [records]),
-                 "second read": ("consume", [records])}
-    if len(nodes) > 1:
-        workloads |= {"writes, batches of 1 MB": ("produce", [records, 1_000_000]),
-                      "round trips from producer to consumer": ("round-trips", [records // 100]),
-                      **{paced_title(rate): ("paced", [rate * records // 100_000, rate]) for rate in RATES},
-                      "offset commits, one group": ("commit", [records // 1000, 1]),
-                      "offset commits, 64 groups": ("commit", [records // 2000, 64])}
-    results = {}
-    for title, (command, numbers) in workloads.items():
-        results[title] = client.run(nodes, command, topic, *numbers)
-        if title == "second read":
-            results[RAW_READS] = raw_reads(nodes, topic)
-    return results
 
 
 def median(rounds: list[Figures], name: str) -> float:
@@ -106,26 +128,52 @@ def latency_panel(title: str, results: Results) -> Panel:
                        for label, rounds in results[title].items()]}
 
 
+def make_certificate(folder: str) -> pathlib.Path:
+    """One file with a key and its certificate for 127.0.0.1."""
+    file = pathlib.Path(folder, "node.pem")
+    file.write_bytes(subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                                     "-subj", "/CN=node", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "-"],
+                                    capture_output=True, check=True).stdout)
+    return file
+
+
+@contextlib.contextmanager
+def contenders(folder: str, programs: Programs, jars: pathlib.Path, against: pathlib.Path | None, count: int,
+               certificate: pathlib.Path) -> Iterator[dict[str, Contender]]:
+    """Single nodes also take clients with TLS."""
+    with contextlib.ExitStack() as stack:
+        def walrus(its_programs: Programs) -> Contender:
+            flags = ["--tls-cert", str(certificate), "--tls-key", str(certificate), "--tls-clients", "optional"] if count == 1 else []
+            nodes = stack.enter_context(walrus_nodes(folder, its_programs, count, flags))
+            return Contender(nodes, kafka_port(nodes) if flags else 0)
+
+        if against:
+            yield {"walrusd": walrus(programs), "the other walrusd": walrus({"walrusd": str(against.resolve())})}
+            return
+        brokers = configure_kafka_nodes(folder, jars, count)
+        kafka = Contender(brokers, brokers[0].add_tls_listener(certificate) if count == 1 else 0)
+        stack.enter_context(running(brokers))
+        yield {"walrusd": walrus(programs), "Kafka, not synced": kafka, "Kafka, synced": kafka._replace(is_synced_kafka=True)}
+
+
 def compare(name: str, folder: str, programs: Programs, jars: pathlib.Path, against: pathlib.Path | None, rounds: int,
             records: int) -> None:
-    """Both clusters run all the time and take turns. Two more rounds come first, in which Java compiles Kafka's code."""
-    count = NODES[name]
+    """All servers run all the time and take turns."""
+    count, certificate = NODES[name], make_certificate(folder)
+    tls = ssl.create_default_context(cafile=certificate)
     results: Results = {}
-    with contextlib.ExitStack() as stack:
-        client = stack.enter_context(contextlib.closing(JavaClient(jars)))
-        clusters: dict[str, Sequence[Server]] = {"walrusd": stack.enter_context(walrus_nodes(folder, programs, count))}
-        if against:
-            clusters["the other walrusd"] = stack.enter_context(walrus_nodes(folder, {"walrusd": str(against.resolve())}, count))
-        else:
-            clusters["Kafka, not synced"] = stack.enter_context(kafka_nodes(folder, jars, count))
-        for number in range(-1, rounds + 1):
-            for label, nodes in clusters.items():
-                print(f"{name}, {f'round {number} of {rounds}' if number > 0 else 'warm-up'}: {label}", file=sys.stderr)
-                for title, figures in one_round(client, nodes, f"round{number}", records).items():
-                    if number > 0:
-                        results.setdefault(title, {}).setdefault(label, []).append(figures)
+    with contextlib.closing(JavaClient(jars)) as client, contenders(folder, programs, jars, against, count, certificate) as servers:
+        for label, contender in servers.items():
+            if not contender.is_synced_kafka:  # those are the same brokers
+                print(f"{name}, warm-up: {label}", file=sys.stderr)
+                Round(client, contender, tls, "warm-up", records).warm_up()
+        for number in range(1, rounds + 1):
+            for index, (label, contender) in enumerate(servers.items()):
+                print(f"{name}, round {number} of {rounds}: {label}", file=sys.stderr)
+                for title, figures in Round(client, contender, tls, f"round{number}-{index}", records).measure():
+                    results.setdefault(title, {}).setdefault(label, []).append(figures)
     print(f"### {name}: Kafka's Java client, 12 partitions, {records:,} records of 1 KiB\n")
     print_table(results)
     if count > 1:
         draw(programs, pathlib.Path(folder).parent / "plots/three-nodes.svg", "Three nodes, Kafka's Java client, acks=all",
-             [latency_panel(title, results) for title in (paced_title(RATES[-1]), "round trips from producer to consumer")])
+             [latency_panel(title, results) for title in (paced_title(RATES[-1]), ROUND_TRIPS)])

@@ -12,12 +12,12 @@ from collections.abc import Callable, Sequence
 from bench_conditions import DISK_CAP, capped_disk, disk_of, relay
 from launch.clusters import kafka_nodes, kafka_port, proc_sum, processor_seconds, walrus_nodes
 from launch.servers import Programs, Server, Trouble
+from steady_state import machine_seconds, rest, warm_up
 
 # By the name for --only.
 CONDITIONS = {"streams": "on one machine", "streams-delayed": "with 1 ms between the nodes",
               "streams-capped": f"with each node's disk capped at {DISK_CAP // 10**6} MB/s"}
 SECONDS = 4
-WARM_UP_ROUNDS = 4  # in which Java compiles Kafka's code
 SMALL = "10,000 records/s over 100 partitions, and a reader"
 FULL = "two writers at full speed, 12 partitions, and a reader"
 ALONE = "2,000 records/s, alone"
@@ -25,12 +25,6 @@ BESIDE = "2,000 records/s, beside the next row"
 BACKLOG = "four readers drain a backlog"
 
 Figures = dict[str, float]
-
-
-def machine_seconds() -> tuple[float, float]:
-    """The busy seconds and the total seconds, summed over all cores."""
-    ticks = [int(word) for word in pathlib.Path("/proc/stat").read_text(encoding="utf-8").split("\n")[0].split()[1:9]]
-    return (sum(ticks) - ticks[3] - ticks[4]) / os.sysconf("SC_CLK_TCK"), sum(ticks) / os.sysconf("SC_CLK_TCK")
 
 
 class Cluster:
@@ -73,29 +67,44 @@ class Cluster:
                 during()
             elif not finite:
                 time.sleep(SECONDS)
-            seconds, servers, busy, total, read, written, disk_busy = (new - old for new, old in zip(self.used(), before))
+            seconds, servers, busy, _, total, read, written, disk_busy = (new - old for new, old in zip(self.used(), before))
             for control, _ in pipes:
                 control.close()
             lines += [output.readline() for _, output in pipes[finite:]]
         if not all(lines):
             raise Trouble("a client has failed")
-        os.sync()  # what Kafka has left in the page cache must not slow the next measurement down
         common = {"cores": servers / seconds, "busy": busy / total, "disk": max(read, written) / seconds,
                   "disk busy": disk_busy / seconds}
         return [each | common | {"rate": each["records"] / each["seconds"]} for each in map(json.loads, lines)]
+
+    def run_from_rest(self, *clients: Sequence[str], finite: int = 0, during: Callable[[], object] | None = None) -> list[Figures]:
+        rest()
+        return self.run(*clients, finite=finite, during=during)
+
+    def warm_up(self, what: str, *clients: Sequence[str]) -> None:
+        warm_up(self.nodes, what, lambda: sum(each["records"] for each in self.run(*clients)))
 
 
 def together(clients: list[Figures]) -> Figures:
     return max(clients, key=lambda each: each.get("p99", 0)) | {"rate": sum(each["rate"] for each in clients)}
 
 
+def small_batches(cluster: Cluster) -> list[list[str]]:
+    wide = cluster.create("wide", 100)
+    return [[wide, "-write=10000"], [wide, "-read=0"]]
+
+
+def full_speed(topic: str) -> list[list[str]]:
+    return [[topic, "-write=0"], [topic, "-write=0"], [topic, "-read=0"]]
+
+
 def one_round(cluster: Cluster, name: str) -> dict[str, Figures]:
-    wide, full, other = cluster.create("wide", 100), cluster.create(name, 12), cluster.create("other", 12)
-    small, _ = cluster.run([wide, "-write=10000"], [wide, "-read=0"])
-    writers = cluster.run([full, "-write=0"], [full, "-write=0"], [full, "-read=0"])[:2]
-    alone, = cluster.run([other, "-write=2000"])
+    full, other = cluster.create(name, 12), cluster.create("other", 12)
+    small, _ = cluster.run_from_rest(*small_batches(cluster))
+    writers = cluster.run_from_rest(*full_speed(full))[:2]
+    alone, = cluster.run_from_rest([other, "-write=2000"])
     backlog = int(sum(each["records"] for each in writers))
-    *readers, beside = cluster.run(*4 * [[full, f"-read={backlog}"]], [other, "-write=2000"], finite=4)
+    *readers, beside = cluster.run_from_rest(*4 * [[full, f"-read={backlog}"]], [other, "-write=2000"], finite=4)
     return {SMALL: small, FULL: together(writers), ALONE: alone, BESIDE: beside, BACKLOG: together(readers)}
 
 
@@ -141,12 +150,13 @@ def compare_streams(name: str, folder: str, programs: Programs, jars: pathlib.Pa
         for node in (node for nodes in clusters.values() for node in nodes if name == "streams-capped"):
             stack.enter_context(capped_disk(node))
         measured = {label: Cluster(programs["franz-load"], nodes) for label, nodes in clusters.items()}
-        for number in range(0 if against else 1 - WARM_UP_ROUNDS, rounds + 1):
+        for label, cluster in measured.items():
+            print(f"{name}, warm-up: {label}", file=sys.stderr)
+            cluster.warm_up(SMALL, *small_batches(cluster))
+            cluster.warm_up(FULL, *full_speed(cluster.create("warm-up", 12)))
+        for number in range(1, rounds + 1):
             for label, cluster in measured.items():
-                if number < 0 and label == "walrusd":
-                    continue
-                print(f"{name}, {f'round {number} of {rounds}' if number > 0 else 'warm-up'}: {label}", file=sys.stderr)
+                print(f"{name}, round {number} of {rounds}: {label}", file=sys.stderr)
                 for title, figures in one_round(cluster, f"round{number}").items():
-                    if number > 0:
-                        results.setdefault(title, {}).setdefault(label, []).append(figures)
+                    results.setdefault(title, {}).setdefault(label, []).append(figures)
     print_table(name, results)

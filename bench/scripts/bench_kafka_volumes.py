@@ -1,24 +1,25 @@
 """The rows of `./dev bench kafka` in which each node has an emulated gp3 volume. The client is franz-go, and records have 1 KiB."""
 import contextlib
-import json
+import os
 import pathlib
 import shutil
 import statistics
-import subprocess
 import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator, Sequence
 
 from bench_background import command
+from bench_cleaning import cleaning
 from bench_kafka_streams import Cluster, Figures
 from launch.clusters import WalrusNode, kafka_nodes, walrus_nodes
-from launch.servers import Programs, Server, Trouble, until
+from launch.servers import Programs, Server, until
 from launch.volume import Volume, emulated_volume
+from steady_state import rest
 
 VOLUMES = {"volume": 1, "volumes": 3}  # the nodes, by the name for --only
 RECORD_BYTES = 1024
-WARM_UP_SECONDS = 8  # in which Java compiles Kafka's code, and walrusd fills its log files with zeros
+WARM_UP_SECONDS = 8  # in which each partition of a wide topic gets its files
 FULL_SPEED_SECONDS = 15
 WIDE_SECONDS = 60  # walrusd syncs all of the 1,000 segments once in that time
 PACED_SECONDS = 8
@@ -59,6 +60,7 @@ class Loads:
             for volume in self.volumes:
                 volume.drop_cache()
         (running or self.cluster).run([self.bulk, *PROBE], during=lambda: time.sleep(FORGETTING_SECONDS))
+        rest()
 
     def run(self, clients: Sequence[Sequence[str]], work: Callable[[], float | None]) -> Figures:
         """Counts while `work` runs. It returns the load's bytes, or nothing if those are the first client's records."""
@@ -78,10 +80,12 @@ class Loads:
     def alone(self) -> Figures:
         return {"p99": self.cluster.run(self.probe)[0]["p99"]}
 
-    def full_speed(self) -> Figures:
+    def full_speed(self, count: int) -> Figures:
         """The time includes the write-back of what the page cache has when the writers stop."""
+        rest()
         meter = Meter(self.volumes)
-        writers = self.cluster.run(*2 * [[self.bulk, "-write=0"]], during=lambda: time.sleep(FULL_SPEED_SECONDS))
+        writers = self.cluster.run(*count * [[self.bulk, "-write=0"]], during=lambda: time.sleep(FULL_SPEED_SECONDS))
+        os.sync()
         return meter.figures(sum(each["records"] for each in writers) * RECORD_BYTES)
 
     def wide(self, partitions: int, records_per_second: int) -> Figures:
@@ -91,6 +95,7 @@ class Loads:
         return self.run([[topic, f"-write={records_per_second}"]], lambda: time.sleep(WIDE_SECONDS))
 
     def lagging(self) -> Figures:
+        rest()
         return self.run([[self.bulk, "-write=20000"], [self.bulk, "-read=0", "-poll-pause=500ms"]], lambda: time.sleep(PACED_SECONDS))
 
     def backlog(self) -> Figures:
@@ -103,16 +108,13 @@ class Loads:
         return self.run([], read)
 
     def cleaning(self) -> Figures:
-        with subprocess.Popen([*self.cluster.command, f"-clean={COLD_RECORDS}", "-for=0s", "-cold"], text=True, bufsize=1,
-                              stdin=subprocess.PIPE, stdout=subprocess.PIPE) as client:
-            assert client.stdin and client.stdout
+        with cleaning(self.cluster.command[0], self.nodes[0], COLD_RECORDS) as job:
             with self.preparing():
-                if client.stdout.readline() != "ready\n":
-                    raise Trouble("the topic was not filled")
+                job.await_filled()
+            job.await_start()
             meter = Meter(self.volumes)
-            client.stdin.write("\n")
-            result = json.loads(client.stdout.readline())
-            return meter.figures(COLD_RECORDS * RECORD_BYTES) | {"p99": result["p99"]}
+            p99 = job.await_end()["p99"]
+            return meter.figures(COLD_RECORDS * RECORD_BYTES) | {"p99": p99}
 
     def uploads(self, node: WalrusNode) -> Figures:
         with self.preparing():
@@ -143,8 +145,9 @@ class Loads:
 
     def all(self) -> dict[str, Figures]:
         with self.preparing():
-            self.cluster.run([self.bulk, "-write=40000"], during=lambda: time.sleep(WARM_UP_SECONDS))
-        rows = {"the other writer alone": self.alone(), "two writers at full speed, batches of 16 KB": self.full_speed(),
+            self.cluster.warm_up("writes", [self.bulk, "-write=20000"], self.probe)
+        rows = {"the other writer alone": self.alone(), "one writer at full speed, batches of 16 KB": self.full_speed(1),
+                "two writers at full speed, batches of 16 KB": self.full_speed(2),
                 "a reader half a second behind 20 MB/s": self.lagging(), "a backlog, cold": self.backlog()}
         last = self.nodes[-1]
         if len(self.nodes) == 1:

@@ -1,6 +1,7 @@
 """A Kafka consumer that costs little more than the kernel's copy: it fetches into one buffer, and reads only the headers of batches."""
 import concurrent.futures
 import socket
+import ssl
 import struct
 import time
 from typing import Any
@@ -18,8 +19,10 @@ def string(text: str) -> bytes:
 
 
 class Connection:
-    def __init__(self, port: int) -> None:
+    def __init__(self, port: int, tls: ssl.SSLContext | None = None) -> None:
         self.socket = socket.create_connection(("127.0.0.1", port), timeout=60)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_hostname="127.0.0.1")
         self.buffer, self.at = memoryview(bytearray(RESPONSE_BYTES + PARTITION_BYTES)), 0
         self.records = 0  # of the partitions that were read to their end
 
@@ -90,11 +93,11 @@ class Connection:
                 self.records += positions.pop(index)
 
 
-def read_topic(port: int, topic: str, passes: int) -> tuple[int, float]:
+def read_topic(port: int, topic: str, passes: int, tls: ssl.SSLContext | None = None) -> tuple[int, float]:
     """Reads each partition from offset 0 to its end, at its leader, so many times. Returns the records and the seconds."""
-    first = Connection(port)
+    first = Connection(port, tls)
     with first.socket:
-        readers = {Connection(leader): indexes for leader, indexes in first.partitions_by_leader(topic).items()}
+        readers = {Connection(leader, tls): indexes for leader, indexes in first.partitions_by_leader(topic).items()}
 
     def read(connection: Connection) -> int:
         with connection.socket:

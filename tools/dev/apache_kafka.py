@@ -90,6 +90,17 @@ class ApacheKafka(Server):
         self.settings = pathlib.Path(self.folder, "server.properties")
         self.settings.write_text(settings, encoding="utf-8")
 
+    def add_tls_listener(self, key_and_certificate: pathlib.Path) -> int:
+        """Before the start. Returns the listener's port."""
+        port, = free_ports(1)
+        settings = dict(line.split("=", 1) for line in self.settings.read_text(encoding="utf-8").splitlines())
+        for name in ("listeners", "advertised.listeners"):
+            settings[name] += f",TLS://127.0.0.1:{port}"
+        settings["listener.security.protocol.map"] += ",TLS:SSL"
+        settings |= {"ssl.keystore.type": "PEM", "ssl.keystore.location": str(key_and_certificate)}
+        self.settings.write_text("".join(f"{name}={value}\n" for name, value in settings.items()), encoding="utf-8")
+        return port
+
     def java(self, *arguments: str) -> list[str]:
         return ["java", "-Xmx1g", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
                 "-cp", f"{self.jars}/*", *arguments]

@@ -41,8 +41,8 @@ func fill(admin *kadm.Client, topic string) {
 	syscall.Sync()
 }
 
-// cleaning is timed from the change of cleanup.policy until the topic has shrunk. One producer writes to another topic,
-// before that and meanwhile, and waits for each answer.
+// cleaning changes cleanup.policy when the caller says so, and returns when the topic has shrunk. One producer writes to
+// another topic, before that and meanwhile, and waits for each answer.
 func cleaning(admin *kadm.Client) map[string]float64 {
 	topic := newTopic(admin, map[string]*string{"segment.bytes": kadm.StringPtr(fmt.Sprint(128 << 20))})
 	fill(admin, topic)
@@ -54,9 +54,7 @@ func cleaning(admin *kadm.Client) map[string]float64 {
 	if dirty < float64(*records*valueBytes) {
 		log.Fatalf("the topic has only %.0f bytes", dirty)
 	}
-	if *cold {
-		ready()
-	}
+	ready()
 	until, cleaned := context.WithCancel(ctx)
 	began := time.Now()
 	go func() {
@@ -66,9 +64,9 @@ func cleaning(admin *kadm.Client) map[string]float64 {
 			if time.Since(began) > 3*time.Minute {
 				log.Fatal("the topic was not cleaned in three minutes")
 			}
-			time.Sleep(50 * time.Millisecond)
+			time.Sleep(20 * time.Millisecond)
 		}
 	}()
 	meanwhile := repeat(until, write)
-	return map[string]float64{"rate": dirty / 1e6 / time.Since(began).Seconds(), "p99": p99Ms(meanwhile), "p99 before": p99Ms(before)}
+	return map[string]float64{"bytes": dirty, "p99": p99Ms(meanwhile), "p99 before": p99Ms(before)}
 }

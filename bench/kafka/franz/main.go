@@ -23,7 +23,6 @@ var (
 	producers = flag.Int("producers", 1, "of transactions")
 	v1        = flag.Bool("v1", false, "the protocol of transactions before KIP-890")
 	records   = flag.Int("clean", 0, "measure the cleaning of so many records, and not transactions")
-	cold      = flag.Bool("cold", false, "before the cleaning, wait for the caller to empty the page cache")
 	shared    = flag.Int("share", 0, "measure a share group with so many records")
 	balanced  = flag.Bool("balance", false, "measure the start of a consumer group")
 	ctx       = context.Background()

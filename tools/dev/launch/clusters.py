@@ -104,8 +104,8 @@ def processor_seconds(nodes: Sequence[Server | subprocess.Popen[str]]) -> float:
 
 def proc_sum(nodes: Sequence[Server], file: str, name: str) -> int:
     """The value of the line `name` in /proc/<pid>/<file>, summed over the nodes."""
-    return sum(int(pathlib.Path(f"/proc/{node.pid}/{file}").read_text(encoding="utf-8").split(f"\n{name}:")[1].split()[0])
-               for node in nodes)
+    texts = ("\n" + pathlib.Path(f"/proc/{node.pid}/{file}").read_text(encoding="utf-8") for node in nodes)
+    return sum(int(text.split(f"\n{name}:")[1].split()[0]) for text in texts)
 
 
 def kafka_port(nodes: Sequence[Server]) -> int:
