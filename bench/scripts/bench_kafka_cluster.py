@@ -94,8 +94,14 @@ class Round:
                 "read": (proc_sum(self.nodes, "io", "read_bytes") - read) / 1e9 / gigabytes}
 
     def warm_up(self) -> None:
-        for title, workload in self.workloads.items():
-            warm_up(self.nodes, title, functools.partial(lambda run: run()["records"], workload))
+        """The first workload fills the topic for the reads. It is warmed up last, or they would have to read all of that."""
+        def records_of(title: str) -> float:
+            return self.workloads[title]()["records"]
+
+        first, *others = self.workloads
+        records_of(first)
+        for title in (*others, first):
+            warm_up(self.nodes, title, functools.partial(records_of, title))
 
     def measure(self) -> Iterator[tuple[str, Figures]]:
         for title, workload in self.workloads.items():

@@ -4,7 +4,7 @@ import pathlib
 import sys
 import time
 from collections.abc import Callable, Sequence
-from typing import BinaryIO
+from typing import IO
 
 from apache_kafka import ApacheKafka
 from launch.clusters import processor_seconds
@@ -19,7 +19,7 @@ MAX_REST_SECONDS = 20
 FREE_BYTES = 256 << 20
 
 
-def fill_page_cache(file: BinaryIO) -> None:
+def fill_page_cache(file: IO[bytes]) -> None:
     """Reads holes of `file` until no memory is free, as on a broker that has run for long.
 
     The host of a virtual machine may take free memory back. Each new page of the cache then costs a fault in the host, which would be most
