@@ -83,6 +83,26 @@ class Node {
     return bytes;
   }
 
+  /// Each of the `producers` sends five batches to each partition, 2 ms after its last ones have become durable.
+  std::uint64_t write_in_windows(std::size_t producers, io::Duration time) {
+    windows_.resize(producers);
+    std::uint64_t bytes = 0;
+    for (const io::TimePoint end = world_.now() + time; world_.now() < end; world_.run_for(200us)) {
+      for (Window& window : windows_) {
+        for (std::size_t i = 0; i < window.ends.size(); ++i) {
+          if (segments_[i]->durable_end() < window.ends[i]) window.next_at = world_.now() + 2ms;
+        }
+        if (world_.now() < window.next_at) continue;
+        window.ends.clear();
+        for (storage::Segment* const segment : segments_) {
+          for (int batch = 0; batch < 5; ++batch) bytes += append(*segment);
+          window.ends.push_back(segment->end());
+        }
+      }
+    }
+    return bytes;
+  }
+
   /// As repair does, but without reading it back.
   std::uint64_t copy(std::uint64_t total_bytes) {
     storage::Segment& segment = *segments_.front();
@@ -130,6 +150,11 @@ class Node {
   }
 
  private:
+  struct Window {
+    std::vector<Offset> ends;  // by partition
+    io::TimePoint next_at;
+  };
+
   std::size_t append(storage::Segment& segment) {
     std::string batch = batch_;
     store_big<std::uint64_t>(batch.data(), segment.end().value());  // the CRC does not cover the offset
@@ -144,6 +169,7 @@ class Node {
   std::vector<std::unique_ptr<storage::ShardStore>> stores_;
   std::vector<storage::Segment*> segments_;
   std::vector<Offset> positions_;
+  std::vector<Window> windows_;  // by producer
   std::size_t next_ = 0;
   std::string batch_;
 };
@@ -159,6 +185,14 @@ DeviceCosts writes_at_full_speed(std::size_t records, std::uint64_t batches_in_f
   Node node(12, records, false);
   node.write_paced(30 * kMb, 8s);
   return node.count([&] { return node.write_at_full_speed(batches_in_flight, 5s); });
+}
+
+/// If the two took turns, each run would have half the size, and the volume would be idle between the runs.
+DeviceCosts second_producer_joins() {
+  Node node(12, 15, false);
+  node.write_paced(30 * kMb, 8s);
+  node.write_in_windows(1, 3s);
+  return node.count([&] { return node.write_in_windows(1, 1005ms) + node.write_in_windows(2, 8s); });
 }
 
 /// The writers of 16 KB batches saturate a disk that is not a cloud volume.
@@ -210,6 +244,7 @@ const std::vector<std::pair<std::string, std::function<DeviceCosts()>>> kLoads =
     {"16k-batches-at-30-mb-s", [] { return paced_writes(12, 15, 30 * kMb, 8s); }},
     {"16k-batches-full-speed", [] { return writes_at_full_speed(15, 10); }},
     {"16k-batches-one-producer", [] { return writes_at_full_speed(15, 5); }},
+    {"16k-batches-two-producers", second_producer_joins},
     {"full-speed-on-local-ssd", [] { return writes_at_full_speed_on(kLocalSsd); }},
     {"full-speed-on-shared-ssd", [] { return writes_at_full_speed_on(kSharedSsd); }},
     {"900k-batches-full-speed", [] { return writes_at_full_speed(880, 1); }},

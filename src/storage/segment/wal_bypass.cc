@@ -36,7 +36,7 @@ Status WalBypass::append(WalEntry entry) {
   Deferred& deferred = deferred_[entry.key];
   if (deferred.batches.empty()) deferred.of_copy = entry.segment->is_copy();
   flusher_.on_deferred(entry.batch.size(), deferred.of_copy);
-  deferred.last_added = context_->loop.turn_time();
+  deferred.gathers_since = context_->loop.turn_time();
   std::uint64_t& in_flight = entry.segment->flush_state().writers_bytes;
   deferred.batches.push_back(std::move(entry));
   in_flight = std::max(in_flight, deferred.bytes());
@@ -120,12 +120,17 @@ void WalBypass::gather(Deferred& deferred) {
   const std::size_t full_bytes = context_->options.saturated_bypass_bytes;
   if (deferred.bytes() >= full_bytes) return start_run(deferred);
   const WalEntry& first = deferred.batches.front();
-  if (first.segment->durable().position < first.position) return;  // wake() follows when those batches are durable
+  const bool followed_others =
+      std::exchange(deferred.follows_others, first.segment->durable().position < first.position);
+  if (deferred.follows_others) return;  // wake() follows when those batches are durable
   const bool is_worth_run = deferred.bytes() >= full_bytes / kSmallestRunDivisor;
+  // The writers of those batches are about to send more. Without this wait, two writers would take turns for ever.
+  if (followed_others && is_worth_run) deferred.gathers_since = context_->loop.turn_time();
   FlushState& state = first.segment->flush_state();
-  if (context_->loop.turn_time() - deferred.last_added >= kGatherTime) {
+  if (context_->loop.turn_time() - deferred.gathers_since >= kGatherTime) {
+    if (!is_worth_run) return fall_back(deferred);
     state.writers_bytes = deferred.bytes();
-    return is_worth_run ? start_run(deferred) : fall_back(deferred);
+    return start_run(deferred);
   }
   // The writers send no more until these batches are acknowledged. Half a batch allows for their varying sizes.
   if (is_worth_run && deferred.bytes() + first.batch.size() / 2 >= state.writers_bytes) return start_run(deferred);

@@ -53,7 +53,8 @@ class WalBypass {
   /// The batches of one segment that the WAL has no entry for yet.
   struct Deferred {
     std::deque<WalEntry> batches;
-    io::TimePoint last_added;
+    io::TimePoint gathers_since;  ///< when a batch was last added, or the batches before these became durable
+    bool follows_others = false;  ///< the batches before these were not durable when last seen
     bool of_copy = false;
     bool syncs_name = false;
     bool awaits_reference = false;  ///< the reference of step 1 is not durable yet
