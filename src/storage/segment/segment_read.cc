@@ -5,12 +5,21 @@
 
 #include "base/assert.h"
 #include "storage/direct_read.h"
+#include "storage/segment/batch_search.h"
 
 namespace walrus::storage {
 namespace {
 
 /// In intervals of the index. A smaller read brings the rest of a piece of the disk's scheduler with it.
 constexpr std::size_t kIntervalsOfALargeRead = 4;
+/// A disk can take seconds for each, so a search ends after so many.
+constexpr int kMaxBadSectorsOfASearch = 16;
+
+/// The bytes from `position` to the end of the sector in which `size` of them end.
+std::size_t up_to_sector_end(std::uint64_t position, std::size_t size) {
+  constexpr std::uint64_t kSector = limits::kDirectAlignment;
+  return static_cast<std::size_t>((position + size + kSector - 1) / kSector * kSector - position);
+}
 
 }  // namespace
 
@@ -62,6 +71,7 @@ void SegmentRead::read_piece(std::size_t size) {
   constexpr std::size_t kMin = 4 * limits::kKiB;
   WALRUS_ASSERT(location_.position < end_);
   size = std::max(needed_, std::clamp(size, kMin, limits::kSegmentReadBytes));
+  if (by_sectors_) size = up_to_sector_end(location_.position, std::max<std::size_t>(needed_, 1));
   size = static_cast<std::size_t>(std::min<std::uint64_t>(size, end_ - location_.position));
   auto* const waiters = segment_->context_->read_ahead.waiters_for({file_.get(), class_, location_.position, size});
   if (waiters == nullptr) return reserve_piece(size);
@@ -87,7 +97,7 @@ void SegmentRead::queue_piece(std::size_t size) {
     const std::string_view view(memory.get(), *read);
     on_read(SharedBytes(std::move(memory), view));
   };
-  const bool reads_on = sequential_ && location_.position + size < end_;
+  const bool reads_on = sequential_ && !by_sectors_ && location_.position + size < end_;
   queue.read(class_, *file_, location_.position, into, size, std::move(on_bytes), reads_on);
 }
 
@@ -98,31 +108,72 @@ void SegmentRead::on_short_file() {
   }
   batches_.clear();
   collected_ = 0;
+  search_.reset();
   open_and_read();
 }
 
 void SegmentRead::on_piece(const Result<SharedBytes>& read, std::size_t wanted) {
   if (segment_->context_->gone) return;
   segment_->context_->read_buffers.release(class_, wanted);
-  if (!read) return finish(fail(read.error()));
-  if (read->size() < wanted) return on_short_file();
-  const SharedBytes& piece = *read;
+  if (read && read->size() < wanted) return on_short_file();
+  if (!read && read.error().code != ErrorCode::kIo) return finish(fail(read.error()));
+  if (!read && !std::exchange(by_sectors_, true)) return read_piece(0);
+  if (search_) return search_in(read, wanted);
+  if (!read) return on_fault(read.error());
+  take_batches(*read);
+}
+
+void SegmentRead::take_batches(const SharedBytes& piece) {
   std::size_t at = 0;
   while (location_.position < end_) {
     const std::uint64_t before = location_.position;
     const auto step = take_batch(piece, at);
-    // Undamaged batches are returned. The next read begins with the damaged one, and fails.
-    if (!step) return finish(batches_.empty() ? Status(fail(step.error())) : Status());
+    if (!step) return on_fault(step.error());
     if (*step == Step::kDone) break;
     if (*step == Step::kNeedMore) {
-      if (!batches_.empty()) break;
+      if (!batches_.empty() && (!by_sectors_ || collected_ + needed_ > max_bytes_)) break;
       const std::size_t walk = location_.offset < from_ ? segment_->context_->options.index_interval_bytes : 0;
       return read_piece(std::max({needed_, max_bytes_, walk}));
     }
     at += static_cast<std::size_t>(location_.position - before);
   }
-  if (batches_.empty()) return finish(damaged("the file ends before its last offset"));
+  if (batches_.empty()) return on_fault(damaged("the file ends before its last offset").error());
   finish({});
+}
+
+/// Undamaged batches are returned. The next read begins with the damaged one, and fails.
+void SegmentRead::on_fault(Error error) {
+  if (!batches_.empty()) return finish({});
+  // The index may have been cut meanwhile.
+  const std::uint64_t begin = segment_->locate(from_).position;
+  if (sequential_ || begin >= end_ || segment_->written_.position < end_ || std::exchange(has_searched_, true)) {
+    return finish(fail(std::move(error)));
+  }
+  OffsetPosition later = segment_->written_;
+  if (const std::uint64_t next = segment_->index_.position_after(from_); next != UINT64_MAX) {
+    later = {segment_->index_.last_before(next).offset, next};
+  }
+  const std::uint64_t end = std::min({later.position, end_, begin + limits::kSegmentReadBytes});
+  search_ = std::make_unique<Search>(begin, end, later, std::move(error));
+  location_.position = begin;
+  needed_ = 0;
+  read_piece(static_cast<std::size_t>(end - begin));
+}
+
+void SegmentRead::search_in(const Result<SharedBytes>& read, std::size_t wanted) {
+  if (read) {
+    search_->bytes.append(read->view());
+  } else {
+    search_->bytes.append(wanted, '\0');
+    ++search_->bad_sectors;
+  }
+  location_.position += wanted;
+  if (location_.position < search_->end && search_->bad_sectors < kMaxBadSectorsOfASearch) return read_piece(0);
+  const std::unique_ptr<Search> search = std::move(search_);
+  const auto found = find_batch_from_behind(search->bytes, search->begin, search->later, from_);
+  if (!found) return finish(fail(search->cause));
+  location_ = *found;
+  read_piece(max_bytes_);
 }
 
 Result<SegmentRead::Step> SegmentRead::take_batch(const SharedBytes& piece, std::size_t at) {
@@ -161,10 +212,11 @@ std::unexpected<Error> SegmentRead::damaged(const std::string& what) const {
 
 void SegmentRead::finish(Status status) {
   segment_->context_->read_files.release(class_, 1);
-  if (!status && is_fault_of_file(status.error())) segment_->context_->options.on_read_error(segment_->key_);
+  const bool has_met_fault = status ? by_sectors_ || has_searched_ : is_fault_of_file(status.error());
+  if (has_met_fault) segment_->context_->options.on_read_error(segment_->key_);
   if (!status) return done_(fail(status.error()));
   segment_->read_ends_.add(location_);
-  if (sequential_ && !uncached_ && location_.position < end_) read_ahead();
+  if (sequential_ && !uncached_ && !by_sectors_ && location_.position < end_) read_ahead();
   done_(std::move(batches_));
 }
 

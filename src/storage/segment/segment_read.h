@@ -1,8 +1,12 @@
 // One read of a segment file: finds the batch that holds an offset, and collects batches from there on, without
 // blocking the loop. The batches are slices of the pieces that were read. Each is checked before it is returned.
+//
+// Damage fails only the reads that begin with a damaged batch. After an I/O error the read goes on in small pieces, up
+// to the bad sector. If damage lies between the entry of the index and the wanted batch, that is sought from behind.
 #pragma once
 
 #include <memory>
+#include <string>
 
 #include "storage/segment/segment_file.h"
 
@@ -23,6 +27,9 @@ class SegmentRead : public std::enable_shared_from_this<SegmentRead> {
   void queue_piece(std::size_t size);
   void on_short_file();
   void on_piece(const Result<SharedBytes>& read, std::size_t wanted);
+  void take_batches(const SharedBytes& piece);
+  void on_fault(Error error);
+  void search_in(const Result<SharedBytes>& read, std::size_t wanted);
   enum class Step { kNext, kDone, kNeedMore };
   Result<Step> take_batch(const SharedBytes& piece, std::size_t at);
   std::unexpected<Error> damaged(const std::string& what) const;
@@ -44,6 +51,19 @@ class SegmentRead : public std::enable_shared_from_this<SegmentRead> {
   std::size_t needed_ = 0;     // size of a batch that the last piece had only a part of
   std::size_t collected_ = 0;  // bytes in batches_
   Batches batches_;
+
+  /// The part of the file in which the wanted batch is sought from behind.
+  struct Search {
+    std::uint64_t begin = 0;
+    std::uint64_t end = 0;
+    OffsetPosition later;  // the next entry of the index, or the end of the file
+    Error cause;
+    std::string bytes = {};  // as far as they were read; zeros in place of a bad sector
+    int bad_sectors = 0;
+  };
+  bool by_sectors_ = false;  // after an I/O error, a piece ends with the last sector that is needed
+  bool has_searched_ = false;
+  std::unique_ptr<Search> search_;
 };
 
 }  // namespace walrus::storage
