@@ -227,17 +227,13 @@ Status WalRecovery::limit_memory() {
 
 /// Saves the batches of segments whose files are gone, though the WAL records no removal. Either a crash or a full disk
 /// has prevented that entry, or the disk has lost the files; then these may be the last copies of the records.
+/// So without space for them the recovery fails, and the WAL stays as it is.
 Status WalRecovery::keep_orphaned_batches(const wal::Survey& survey, const wal::Plan& plan) {
   std::map<SegmentKey, Batches> gathered;
   std::size_t bytes = 0;
   const auto write_all = [&]() -> Status {
-    const bool has_space = disk_.free_bytes(directory_).value_or(UINT64_MAX) > std::exchange(bytes, 0) + kStartBytes;
+    bytes = 0;
     for (const auto& [key, batches] : std::exchange(gathered, {})) {
-      if (!has_space) {
-        log::warn("recovery: the file of topic {} segment {} is gone; there is no space to keep its last records",
-                  PartitionNames::of(key.partition), key.segment);
-        continue;
-      }
       WALRUS_ASSIGN(const BatchHeader first, parse_batch_header(batches.front().view()));
       WALRUS_ASSIGN(const std::string path, quarantine_batches(disk_, directory_, key, first.base_offset, batches));
       log::warn("recovery: the file of topic {} segment {} is gone; its records in the write-ahead log are kept in {}",

@@ -221,6 +221,26 @@ TEST_F(Witnessed, TheBatchesThatTheWalHasOfAFileThatIsGoneAreKept) {
   EXPECT_EQ(sim_.disk->read_file(quarantine + "/" + names->front()), make_batch(Offset(5), {filler(5)}));
 }
 
+TEST_F(Witnessed, RecoveryWaitsForSpaceToKeepTheBatchesOfAFileThatIsGone) {
+  ASSERT_TRUE(sim_.close());
+  ASSERT_TRUE(sim_.open());
+  ASSERT_TRUE(append(sim_.segment(), {filler(5)}));
+  ASSERT_TRUE(sim_.wait_durable(sim_.segment()));
+  sim_.crash(io::CrashModel::kLoseUnsynced);
+  ASSERT_TRUE(sim_.disk->remove(file_));
+  sim_.disk->set_capacity(1);
+  const Status opened = sim_.open();
+  ASSERT_FALSE(opened);
+  EXPECT_EQ(opened.error().code, ErrorCode::kDiskFull);
+  // Less than a start likes to have free.
+  sim_.disk->set_capacity(limits::kMiB);
+  expect_loss();
+  const std::string quarantine = layout::quarantine_directory(kNode);
+  const auto names = sim_.disk->list(quarantine);
+  ASSERT_THAT(names.value(), testing::ElementsAre(testing::EndsWith("-from_5.log")));
+  EXPECT_EQ(sim_.disk->read_file(quarantine + "/" + names->front()), make_batch(Offset(5), {filler(5)}));
+}
+
 TEST_F(Witnessed, NoLengthIsKeptOfASegmentThatIsSealedOrRemoved) {
   ASSERT_TRUE(append(sim_.segment(kSecond), {filler(0)}));
   for (const bool is_done : {false, true}) {
