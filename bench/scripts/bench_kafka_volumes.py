@@ -111,6 +111,8 @@ class Loads:
         with cleaning(self.cluster.command[0], self.nodes[0], COLD_RECORDS) as job:
             with self.preparing():
                 job.await_filled()
+                if isinstance(self.nodes[0], WalrusNode):
+                    command(self.nodes[0], "CHECKPOINT")  # compaction would begin with one, and upload all topics
             job.await_start()
             meter = Meter(self.volumes)
             p99 = job.await_end()["p99"]
@@ -168,7 +170,9 @@ def one_round(folder: str, programs: Programs, count: int, jars: pathlib.Path | 
         volumes = [stack.enter_context(emulated_volume(programs["emulated-volume"], folder)) for _ in range(count)]
         parents = [str(volume.path) for volume in volumes]
         bucket = stack.enter_context(tempfile.TemporaryDirectory(dir=folder))
-        flags = ["--monitor-check-ms", "500", *(["--bucket", bucket, "--backup-interval-s", "86400"] if count == 1 else [])]
+        # The scrub begins at a random time, and its reads would count for whichever row runs then.
+        flags = ["--monitor-check-ms", "500", "--scrub-interval-s", "0"]
+        flags += ["--bucket", bucket, "--backup-interval-s", "86400"] if count == 1 else []
         nodes: Sequence[Server]
         if jars:
             nodes = stack.enter_context(kafka_nodes(parents, jars, count))
