@@ -42,8 +42,8 @@ class DamagedSegment {
 
   void add_bad_sectors() {
     first_ = below(starts_.back().position) / limits::kDirectAlignment * limits::kDirectAlignment;
-    last_ = first_ + (1 + below(3)) * limits::kDirectAlignment - 1;
-    for (std::uint64_t at = first_; at < last_; at += limits::kDirectAlignment) store_.disk->add_bad_sector(path_, at);
+    last_ = std::min(first_ + (1 + below(3)) * limits::kDirectAlignment, starts_.back().position) - 1;
+    for (std::uint64_t at = first_; at <= last_; at += limits::kDirectAlignment) store_.disk->add_bad_sector(path_, at);
   }
 
   /// Begins a read at each batch near the damage, in any order.
