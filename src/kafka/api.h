@@ -116,8 +116,8 @@ struct Context {
   std::shared_ptr<io::FetchReads> fetch_reads = std::make_shared<io::FetchReads>(options.memory.responses);
   std::shared_ptr<ShareSessionIndex> share_sessions = std::make_shared<ShareSessionIndex>();
   std::shared_ptr<DepartedNodes> departed_nodes = std::make_shared<DepartedNodes>(loop, metadata);
-  /// Requests of the shard that go on when their client disconnects (handlers/items.h).
-  std::shared_ptr<std::size_t> changes_in_flight = std::make_shared<std::size_t>(0);
+  /// Requests of the shard that go on although their client has disconnected (handlers/items.h).
+  std::shared_ptr<std::size_t> changes_without_client = std::make_shared<std::size_t>(0);
   std::shared_ptr<SentAway> sent_away = std::make_shared<SentAway>();  ///< of the node
   const io::ShardDirectory<const Context>* shards = nullptr;           ///< of the node; may be null
   /// For large Metadata responses. In `slow_lane`, a storm of them would delay writes.

@@ -108,6 +108,24 @@ class Disconnect(ApiCase):
             reset(connection)
         until(lambda: self.audited().count("create topic many") == len(names), "all topics are created and audited")
 
+    def test_each_of_many_requests_of_kafka_is_made_whole_or_not_at_all(self):
+        connections = [socket.create_connection(("127.0.0.1", self.api.node.kafka_port), 120) for _ in range(100)]
+        for connection in connections:
+            connection.sendall(kafka_frame(ApiVersionRequest[0]()))
+            self.assertTrue(connection.recv(1))
+        invalid = [f"not valid {number}" for number in range(200)]
+        with frozen(self.api.node):
+            for number, connection in enumerate(connections):
+                connection.sendall(create_topics([f"first{number}", *invalid, f"last{number}"]))
+                reset(connection)
+
+        def all_that_began_have_ended():
+            names = {topic["name"] for topic in self.api("GET /topics?max=1000")["topics"]}
+            began, ended = ({number for number in range(100) if f"{which}{number}" in names} for which in ("first", "last"))
+            return len(began) >= 64 and began == ended
+
+        until(all_that_began_have_ended, "each request that has created its first topic has created its last one")
+
     def test_a_topic_over_http(self):
         self.disconnect_at_each_moment(self.api.node.admin_port, lambda name: self.http(f"PUT /v1/topics/{name}?partitions=3"))
         self.check_topics()

@@ -2,8 +2,10 @@
 // services that they call. Loop thread only.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -27,23 +29,20 @@ enum class OnDisconnect : bool {
   kFinish,  ///< for a change, which must not stay half made
 };
 
-/// A change that begins while a shard has this many in flight stops if its client disconnects.
+/// A client that has left is not slowed down by its responses, so its requests could pile up without a limit. No change
+/// begins while a shard finishes this many for such clients.
 inline constexpr std::size_t kMaxChangesWithoutClient = 64;
 
-/// Counts a for_each_change() while it runs. A client that has left is not slowed down by its
-/// responses, so its requests could pile up without a limit.
-class ChangeInFlight {
+/// Counts a for_each_change() from when its client is seen to have left.
+class ChangeWithoutClient {
  public:
-  explicit ChangeInFlight(const Context& context) : count_(context.changes_in_flight), rank_(++*count_) {}
-  ChangeInFlight(const ChangeInFlight&) = delete;
-  ChangeInFlight& operator=(const ChangeInFlight&) = delete;
-  ~ChangeInFlight() { --*count_; }
-
-  bool may_outlive_client() const { return rank_ <= kMaxChangesWithoutClient; }
+  explicit ChangeWithoutClient(const Context& context) : count_(context.changes_without_client) { ++*count_; }
+  ChangeWithoutClient(const ChangeWithoutClient&) = delete;
+  ChangeWithoutClient& operator=(const ChangeWithoutClient&) = delete;
+  ~ChangeWithoutClient() { --*count_; }
 
  private:
   const std::shared_ptr<std::size_t> count_;
-  const std::size_t rank_;  // the count when it began
 };
 
 /// Runs `item(i)` for each i below `count`, as io::for_each() does. The result is false if it has stopped early since
@@ -54,19 +53,26 @@ io::Flow<bool> for_each_item(const Context& context, const Caller& caller, std::
                       [&caller] { return !caller.connection.expired(); });
 }
 
-/// As for_each_item(), for items that change something: they go on when the client disconnects.
+/// As for_each_item(), for items that change something: once one has begun, all go on when the client disconnects.
 io::Flow<bool> for_each_change(const Context& context, const Caller& caller, std::size_t count, Concurrency concurrency,
                                auto item) {
-  const ChangeInFlight change(context);
-  const auto go_on = [&] { return change.may_outlive_client() || !caller.connection.expired(); };
-  if (co_await io::for_each(context.loop, count, std::to_underlying(concurrency), std::move(item), go_on)) {
-    co_return true;
+  constexpr auto kRecheckDelay = std::chrono::milliseconds(20);
+  while (*context.changes_without_client >= kMaxChangesWithoutClient) {
+    if (caller.connection.expired()) {
+      log::warn(
+          "client {}: none of the {} changes of its request is made: it has disconnected, and {} such requests "
+          "are in flight already",
+          caller.address, count, *context.changes_without_client);
+      co_return false;
+    }
+    co_await io::delay(context.loop, kRecheckDelay);
   }
-  log::warn(
-      "client {}: its request with {} changes stops midway: it has disconnected, and more than {} such requests are in "
-      "flight",
-      caller.address, count, kMaxChangesWithoutClient);
-  co_return false;
+  std::optional<ChangeWithoutClient> counted;
+  const auto go_on = [&] {
+    if (!counted && caller.connection.expired()) counted.emplace(context);
+    return true;
+  };
+  co_return co_await io::for_each(context.loop, count, std::to_underlying(concurrency), std::move(item), go_on);
 }
 
 std::size_t count_partitions(const auto& request) {
