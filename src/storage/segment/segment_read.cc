@@ -12,7 +12,7 @@ namespace {
 
 /// In intervals of the index. A smaller read brings the rest of a piece of the disk's scheduler with it.
 constexpr std::size_t kIntervalsOfALargeRead = 4;
-/// A disk can take seconds for each, so a search ends after so many.
+/// A disk can take seconds to give up on a bad sector.
 constexpr int kMaxBadSectorsOfASearch = 16;
 
 /// The bytes from `position` to the end of the sector in which `size` of them end.
