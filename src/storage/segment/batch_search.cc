@@ -18,8 +18,8 @@ std::optional<OffsetPosition> find_batch_from_behind(std::string_view bytes, std
     const std::uint64_t size = kLengthEndsAt + load_big<std::uint32_t>(header + kLengthAt);
     if (size < kBatchHeaderBytes || position + at + size != later.position) continue;
     const Offset base(load_big<std::uint64_t>(header));
-    if (base >= later.offset || later.offset - base - 1 != load_big<std::uint32_t>(header + kLastOffsetDeltaAt))
-      continue;
+    const auto last_offset_delta = load_big<std::uint32_t>(header + kLastOffsetDeltaAt);
+    if (base >= later.offset || later.offset - base - 1 != last_offset_delta) continue;
     later = {base, position + at};
     if (base <= offset) return later;
   }
