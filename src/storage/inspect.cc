@@ -12,6 +12,7 @@
 #include "storage/promises/promise_table.h"
 #include "storage/recovery/recovery.h"
 #include "storage/segment/content_hash.h"
+#include "storage/segment/file_ends.h"
 #include "storage/segment/segment_index.h"
 #include "storage/segment/segment_scan.h"
 #include "storage/shard_store.h"
@@ -180,7 +181,8 @@ class Inspector {
         const std::string stem = name.substr(0, name.rfind('.'));
         const bool ours = (name == stem + ".log" || name == stem + ".idx" || name == stem + ".suspect") &&
                           layout::parse_segment(stem + ".log");
-        if (!ours) result_.unknown.push_back(root + "/" + partition + "/" + name);
+        if (ours || find_state_file(fmt::format("topics/{}/{}", partition, name)) != nullptr) continue;
+        result_.unknown.push_back(root + "/" + partition + "/" + name);
       }
     }
     return {};
@@ -191,7 +193,7 @@ class Inspector {
     const std::string path = layout::segment_log(directory_, key);
     WALRUS_ASSIGN(auto log, disk_.open(path, {.mode = io::OpenOptions::Mode::kRead}, nullptr));
     WALRUS_ASSIGN(segment.bytes, log->size());
-    WALRUS_ASSIGN(segment.base, first_offset(*log));
+    WALRUS_ASSIGN(segment.base, read_base(disk_, *log, path));
     segment.end = segment.base;
     if (auto suspect = disk_.read_file(layout::segment_suspect(directory_, key))) segment.suspect = *suspect;
 
@@ -286,7 +288,7 @@ Result<std::string> list_batches(io::Disk& disk, const std::string& directory, S
   WALRUS_ASSIGN(auto log,
                 disk.open(layout::segment_log(directory, key), {.mode = io::OpenOptions::Mode::kRead}, nullptr));
   WALRUS_ASSIGN(const std::uint64_t size, log->size());
-  WALRUS_ASSIGN(const Offset base, first_offset(*log));
+  WALRUS_ASSIGN(const Offset base, read_base(disk, *log, layout::segment_log(directory, key)));
   WALRUS_ASSIGN(ScanEnd scan, scan_batches(*log, {base, 0}, size, visit));
   return std::move(scan.damage);
 }

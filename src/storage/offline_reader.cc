@@ -9,6 +9,7 @@
 #include "storage/inspect.h"
 #include "storage/layout.h"
 #include "storage/recovery/recovery.h"
+#include "storage/segment/file_ends.h"
 #include "storage/segment/segment_scan.h"
 #include "storage/shard_store.h"
 #include "storage/wal/wal_reader.h"
@@ -107,7 +108,7 @@ Result<std::vector<std::string>> OfflineReader::read_loose_file(io::Disk& disk, 
 
 Status OfflineReader::read_file(const std::string& path, std::uint64_t size, const Visit& visit) {
   WALRUS_ASSIGN(const auto file, disk_.open(path, {}, nullptr));
-  WALRUS_ASSIGN(const Offset base, first_offset(*file));
+  WALRUS_ASSIGN(const Offset base, read_base(disk_, *file, path));
   Status visited;
   const auto on_batch = [&](const BatchHeader& header, std::uint64_t position) {
     if (!visited) return;

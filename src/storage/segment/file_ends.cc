@@ -2,8 +2,10 @@
 
 #include <fmt/core.h>
 
+#include "base/limits.h"
 #include "io/stored_file.h"
 #include "storage/record_batch.h"
+#include "storage/segment/segment_scan.h"
 
 namespace walrus::storage {
 
@@ -18,6 +20,19 @@ Result<std::int64_t> read_first_timestamp(io::File& data_file, const std::string
   if (found == base) return static_cast<std::int64_t>(load_big<std::uint64_t>(bytes.data() + kFirstTimestampAt));
   // The CRC of a batch does not cover its base offset, so a wrong one is found only here.
   return fail(ErrorCode::kCorrupt, fmt::format("{}: begins with offset {}, not {}", path, found, base));
+}
+
+Result<Offset> read_base(io::Disk& disk, io::File& data_file, const std::string& path) {
+  const std::string index_path = path.substr(0, path.rfind('.')) + ".idx";
+  const auto index = disk.open(index_path, {.mode = io::OpenOptions::Mode::kRead}, nullptr);
+  std::string header(SegmentIndex::kItemBytes, '\0');
+  if (index && (*index)->read(0, header.data(), header.size()) == header.size()) {
+    const auto field = [&header](std::size_t number) { return load_little<std::uint64_t>(header.data() + 8 * number); };
+    const SegmentIndex named({PartitionId(field(0)), SegmentId(field(1))}, Offset(field(2)),
+                             limits::kIndexIntervalBytes);
+    if (named.encode_header() == header) return Offset(field(2));
+  }
+  return first_offset(data_file);
 }
 
 Result<std::optional<IndexFooter>> read_footer(io::Disk& disk, const std::string& path, SegmentIndex index,

@@ -47,8 +47,12 @@ Result<SegmentFile::Found> SegmentFile::open() {
 
 Result<SegmentFile::Found> SegmentFile::examine(io::File& data_file, std::uint64_t size) {
   if (size == 0) return Found{.end = written_};
-  WALRUS_ASSIGN(const std::int64_t first_ms, read_first_timestamp(data_file, data_path_, base_));
+  const Result<std::int64_t> first = read_first_timestamp(data_file, data_path_, base_);
   WALRUS_ASSIGN(const auto footer, read_footer(context_->disk, index_path_, index_, size));
+  // With a footer the file is known, and damage in its first batch is like damage in any other.
+  if (!first && !(footer && first.error().code == ErrorCode::kCorrupt)) return fail(first.error());
+  if (!first) context_->options.on_read_error(key_);
+  const std::int64_t first_ms = first.value_or(0);
   if (footer) {
     index_loaded_ = false;
     index_complete_ = true;

@@ -51,8 +51,8 @@ class SegmentFile final : public std::enable_shared_from_this<SegmentFile>, priv
   SegmentFile(std::shared_ptr<SegmentContext> context, SegmentKey key, Offset base);
   ~SegmentFile() { context_->indexes.note(*this, 0, false); }
 
-  /// Blocking. Reads the index and checks the batches after its last entry. kCorrupt when the file does not begin with
-  /// a batch, or begins with another offset than the segment.
+  /// Blocking. Reads the index and checks the batches after its last entry. kCorrupt when a file without a complete
+  /// index does not begin with a batch, or begins with another offset than the segment.
   Result<Found> open();
 
   /// The end of the last batch written, and of the last one known to be durable in the file.

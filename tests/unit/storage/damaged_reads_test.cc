@@ -4,10 +4,13 @@
 #include <algorithm>
 #include <cstdint>
 #include <random>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "storage/inspect.h"
 #include "storage/layout.h"
+#include "storage/offline_reader.h"
 #include "storage/segment/batch_search.h"
 #include "tests/unit/storage/sim_store.h"
 
@@ -38,6 +41,23 @@ class DamagedSegment {
     first_ = starts_[below(batches_.size())].position + fields[below(fields.size())];
     last_ = first_;
     store_.disk->flip_bits(path_, first_, static_cast<std::uint8_t>(1 << below(8)));
+  }
+
+  /// A start, and the tools, look at these bytes first.
+  void flip_the_first_offset_and_restart() {
+    ASSERT_TRUE(store_.close());
+    store_.disk->flip_bits(path_, below(8), static_cast<std::uint8_t>(1 << below(8)));
+    std::vector<std::string> exported;
+    const auto damage = OfflineReader::read_loose_file(*store_.disk, path_, [&exported](const SharedBytes& batch) {
+      exported.emplace_back(batch.view());
+      return Status();
+    });
+    EXPECT_EQ(damage.value().size(), 1U);
+    EXPECT_TRUE(std::ranges::equal(exported, std::span(batches_).subspan(1)));
+    const SegmentInspection inspected = inspect_segment_file(*store_.disk, test::kNode, test::kFirst).value();
+    EXPECT_TRUE(inspected.sealed);
+    EXPECT_EQ(inspected.base, Offset(0));
+    ASSERT_TRUE(store_.open());
   }
 
   void add_bad_sectors() {
@@ -92,6 +112,10 @@ void check_seeds(void (DamagedSegment::*damage)()) {
 }
 
 TEST(DamagedReads, ADamagedHeaderHidesNoOtherBatch) { check_seeds(&DamagedSegment::flip_a_header); }
+
+TEST(DamagedReads, AWrongFirstOffsetCostsOnlyTheFirstBatch) {
+  check_seeds(&DamagedSegment::flip_the_first_offset_and_restart);
+}
 
 TEST(DamagedReads, BadSectorsHideNoOtherBatch) { check_seeds(&DamagedSegment::add_bad_sectors); }
 
