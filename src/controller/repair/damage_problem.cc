@@ -33,7 +33,10 @@ Problem problem_of_damage(const DamageFacts& facts) {
             "Ask again in a moment."};
   }
   const std::string way_out =
-      segment.sealed() ? fmt::format("topic trim <partition> {}`, which deletes all before that offset", segment.end)
+      segment.sealed() ? fmt::format(
+                             "topic trim <partition> {}`, which deletes all before that offset. To lose less, move the "
+                             "groups to the end of the damage, which `walrus-cli inspect --verify` names",
+                             segment.end)
                        : "topic recover <partition> --lose-data`";
   const std::string surplus = segment.sealed() && segment.discarded != 0
                                   ? " But if you have just lowered `replicas`, other nodes still have their files of "
