@@ -8,6 +8,23 @@
 #include "storage/segment/segment_scan.h"
 
 namespace walrus::storage {
+namespace {
+
+/// Whether the second batch begins with the offset at which the first one says that it ends.
+bool second_batch_follows_first(io::File& data_file) {
+  constexpr std::size_t kLengthAt = 8;
+  constexpr std::uint64_t kLengthEndsAt = 12;
+  constexpr std::size_t kLastOffsetDeltaAt = 23;
+  std::string first(kBatchHeaderBytes, '\0');
+  std::string second(kBatchHeaderBytes, '\0');
+  if (data_file.read(0, first.data(), first.size()) != first.size()) return false;
+  const std::uint64_t next = kLengthEndsAt + load_big<std::uint32_t>(first.data() + kLengthAt);
+  if (data_file.read(next, second.data(), second.size()) != second.size()) return false;
+  return load_big<std::uint64_t>(second.data()) ==
+         load_big<std::uint64_t>(first.data()) + load_big<std::uint32_t>(first.data() + kLastOffsetDeltaAt) + 1;
+}
+
+}  // namespace
 
 Result<std::int64_t> read_first_timestamp(io::File& data_file, const std::string& path, Offset base) {
   std::string bytes(kBatchHeaderBytes, '\0');
@@ -23,6 +40,7 @@ Result<std::int64_t> read_first_timestamp(io::File& data_file, const std::string
 }
 
 Result<Offset> read_base(io::Disk& disk, io::File& data_file, const std::string& path) {
+  if (second_batch_follows_first(data_file)) return first_offset(data_file);
   const std::string index_path = path.substr(0, path.rfind('.')) + ".idx";
   const auto index = disk.open(index_path, {.mode = io::OpenOptions::Mode::kRead}, nullptr);
   std::string header(SegmentIndex::kItemBytes, '\0');
