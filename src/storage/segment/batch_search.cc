@@ -2,24 +2,19 @@
 
 #include <cstddef>
 
-#include "base/bytes.h"
 #include "storage/record_batch.h"
+#include "storage/segment/claimed_extent.h"
 
 namespace walrus::storage {
 
 std::optional<OffsetPosition> find_batch_from_behind(std::string_view bytes, std::uint64_t position,
                                                      OffsetPosition later, Offset offset) {
-  constexpr std::size_t kLengthAt = 8;
-  constexpr std::size_t kLengthEndsAt = 12;
-  constexpr std::size_t kLastOffsetDeltaAt = 23;
   if (bytes.size() < kBatchHeaderBytes) return std::nullopt;
   for (std::size_t at = bytes.size() - kBatchHeaderBytes + 1; at-- > 0;) {
-    const char* const header = bytes.data() + at;
-    const std::uint64_t size = kLengthEndsAt + load_big<std::uint32_t>(header + kLengthAt);
-    if (size < kBatchHeaderBytes || position + at + size != later.position) continue;
-    const Offset base(load_big<std::uint64_t>(header));
-    const auto last_offset_delta = load_big<std::uint32_t>(header + kLastOffsetDeltaAt);
-    if (base >= later.offset || later.offset - base - 1 != last_offset_delta) continue;
+    const ClaimedExtent claimed(bytes.data() + at);
+    if (claimed.bytes < kBatchHeaderBytes || position + at + claimed.bytes != later.position) continue;
+    const Offset base(claimed.base);
+    if (base >= later.offset || later.offset - base != claimed.offsets) continue;
     later = {base, position + at};
     if (base <= offset) return later;
   }

@@ -5,6 +5,7 @@
 #include "base/limits.h"
 #include "io/stored_file.h"
 #include "storage/record_batch.h"
+#include "storage/segment/claimed_extent.h"
 #include "storage/segment/segment_scan.h"
 
 namespace walrus::storage {
@@ -12,16 +13,12 @@ namespace {
 
 /// Whether the second batch begins with the offset at which the first one says that it ends.
 bool second_batch_follows_first(io::File& data_file) {
-  constexpr std::size_t kLengthAt = 8;
-  constexpr std::uint64_t kLengthEndsAt = 12;
-  constexpr std::size_t kLastOffsetDeltaAt = 23;
   std::string first(kBatchHeaderBytes, '\0');
   std::string second(kBatchHeaderBytes, '\0');
   if (data_file.read(0, first.data(), first.size()) != first.size()) return false;
-  const std::uint64_t next = kLengthEndsAt + load_big<std::uint32_t>(first.data() + kLengthAt);
-  if (data_file.read(next, second.data(), second.size()) != second.size()) return false;
-  return load_big<std::uint64_t>(second.data()) ==
-         load_big<std::uint64_t>(first.data()) + load_big<std::uint32_t>(first.data() + kLastOffsetDeltaAt) + 1;
+  const ClaimedExtent claimed(first.data());
+  if (data_file.read(claimed.bytes, second.data(), second.size()) != second.size()) return false;
+  return ClaimedExtent(second.data()).base == claimed.base + claimed.offsets;
 }
 
 }  // namespace
