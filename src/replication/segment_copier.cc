@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/partition_names.h"
 #include "replication/holder_check.h"
+#include "replication/segment_mending.h"
 #include "storage/copy_backlog.h"
 #include "storage/record_batch.h"
 
@@ -24,7 +25,7 @@ io::Flow<Status> await_intact_source(const SegmentCopier::Context& context, cons
   const SealedSegment& sealed = options.segment;
   if (options.read_bucket || sealed.end == sealed.base) co_return Status();
   const OtherHolders sources =
-      co_await check_holders({context.loop, context.transport, sealed, options.sources, options.version, sealed.base});
+      co_await check_holders({context.loop, context.transport, sealed, options.sources, options.version});
   if (sources == OtherHolders::kOneIsIntact) co_return Status();
   if (sources == OtherHolders::kUnknown) {
     co_return fail(ErrorCode::kUnavailable, "no node that holds the segment could send it");
@@ -70,8 +71,9 @@ io::Flow<Status> SegmentCopier::copy() {
               error.message());
     // The replica that was here may have batches that are damaged on all sources.
     if (left_over_) {
-      const HolderCheck others{context_.loop, context_.transport, sealed, options_.sources, options_.version, {}};
-      if (co_await mend_from_holders(others, context_.store) == sealed.end && sealed.end > sealed.base) break;
+      const HolderCheck others{context_.loop, context_.transport, sealed, options_.sources, options_.version};
+      const Mending mended = co_await mend_from_holders(others, context_.store);
+      if (mended.is_whole && sealed.end > sealed.base) break;
       WALRUS_CO_TRY(co_await await_intact_source(context_, options_));
     }
     // If all records came from the sources, the last one has sent wrong records.
@@ -131,7 +133,7 @@ io::Flow<Status> SegmentCopier::fetch(Offset from) {
   if (has_source) {
     batches =
         co_await fetch_from_holder(context_.transport, sources_[source_], options_.segment.key, from, options_.version,
-                                   /*uncached=*/false, is_first_turn ? limits::kCallTimeout : kSlowSourceTimeout);
+                                   {.timeout = is_first_turn ? limits::kCallTimeout : kSlowSourceTimeout});
   } else {
     batches = co_await read_bucket(from);
   }

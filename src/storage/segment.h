@@ -38,6 +38,12 @@ struct SegmentKey {
   friend auto operator<=>(const SegmentKey&, const SegmentKey&) = default;
 };
 
+/// A boundary between two batches: the first offset after it, and its position in the segment's file.
+struct OffsetPosition {
+  Offset offset;
+  std::uint64_t position = 0;
+};
+
 /// Whole batches, in order. The first may begin before the offset asked for.
 using Batches = std::vector<SharedBytes>;
 using BatchesDone = std::move_only_function<void(Result<Batches>)>;
@@ -140,6 +146,8 @@ class Segment {
   virtual Status overwrite(std::uint64_t /*position*/, const Batches& /*batches*/) {
     return fail(ErrorCode::kUnsupported);
   }
+  /// Blocking. The first batch after `offset` that the index names, or else the end of the file.
+  virtual Result<OffsetPosition> next_indexed(Offset /*offset*/) { return fail(ErrorCode::kUnsupported); }
   /// Blocking. Checks the index file, and replaces it if it is damaged. `rebuilt` is a new index of the batches from
   /// base() on. Returns what was damaged; empty when nothing was.
   virtual Result<std::string> mend_index(const SegmentIndex& /*rebuilt*/) { return {}; }

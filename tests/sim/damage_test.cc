@@ -132,7 +132,29 @@ TEST_P(ThreeNodes, ReplicasThatAreAllDamagedInOnePlaceAreNamedUnreadable) {
   for (const NodeId id : cluster_.ids()) cluster_.disk(id).flip_bits(file(0), 3'100 * id.value() - 1'000);
   ASSERT_THAT(unread("a"), HasSubstr("ERR"));
   expect_named(ProblemKind::kUnreadable, "a");
-  EXPECT_THAT(told(), HasSubstr("every replica that is up is damaged from offset 3 on"));
+  EXPECT_THAT(told(), HasSubstr("offsets 3 to 3 cannot be read, because of damage in every replica that is up"));
+  EXPECT_THAT(advice(), testing::Not(HasSubstr("trim")));
+  EXPECT_TRUE(soon([&] { return advice().contains("--before 4`"); }, 90s)) << advice();
+  trim_exactly("a", 4);
+  expect_well();
+  EXPECT_EQ(unread("a", 4), "");
+}
+
+TEST_P(ThreeNodes, MendingGoesOnPastABatchThatNoReplicaHas) {
+  ASSERT_TRUE(soon([&] { return cluster_.missing_copy().empty(); }));
+  for (const NodeId id : cluster_.ids()) cluster_.disk(id).flip_bits(file(0), 10'000);
+  const std::string best = cluster_.disk(kOnly).read_file(file(0)).value();
+  for (const NodeId id : cluster_.ids()) {
+    // In the next batches, elsewhere in the same interval of the index, and in the next interval.
+    for (const std::uint64_t position : {10'400, 30'000, 90'000}) {
+      cluster_.disk(id).flip_bits(file(0), position + 3'100 * id.value());
+    }
+  }
+  for (const NodeId id : cluster_.ids()) scrub(id);
+  const auto is_best = [&](NodeId id) { return cluster_.disk(id).read_file(file(0)) == best; };
+  EXPECT_TRUE(soon([&] { return std::ranges::all_of(cluster_.ids(), is_best); })) << told();
+  expect_named(ProblemKind::kUnreadable, "a");
+  EXPECT_THAT(told(), HasSubstr("offsets 3 to 3 cannot be read"));
 }
 
 TEST_P(ThreeNodes, ProducersThatWaitForUnreadableBatchesAreNamed) {
@@ -161,11 +183,13 @@ TEST_P(ThreeNodes, NoTrimIsAdvisedWhileANodeIsDownAndItsReturnMendsTheOthers) {
   expect_writable("a");
   for (const NodeId id : cluster_.up()) scrub(id);
   expect_named(ProblemKind::kUnreadable, "a");
-  for (const Health health = health_of(cluster_); const Problem& problem : health.problems.list()) {
-    EXPECT_THAT(problem.advice, testing::Not(HasSubstr("trim")));
-  }
+  const auto is_well_without_a_trim = [&] {
+    EXPECT_THAT(advice(), testing::Not(HasSubstr("trim")));
+    return health_of(cluster_).well();
+  };
+  EXPECT_FALSE(soon(is_well_without_a_trim, 130s));
   restart(NodeId(3));
-  EXPECT_TRUE(soon([&] { return health_of(cluster_).well(); }, 8s)) << told();
+  EXPECT_TRUE(soon(is_well_without_a_trim, 8s)) << told();
   expect_readable("a");
 }
 
@@ -231,12 +255,9 @@ TEST_P(OneNode, DamageInTheOnlyReplicaIsNamedUntilItIsTrimmed) {
   scrub(kOnly);
   ASSERT_THAT(unread("a"), HasSubstr("ERR"));
   expect_named(ProblemKind::kUnreadable, "a");
-  EXPECT_THAT(told(), HasSubstr("damaged from offset 3 on, in a segment that ends at 40"));
-  metadata::Command delete_records;
-  delete_records.mutable_trim_topic()->set_topic_id(partition("a")->id.value());
-  delete_records.mutable_trim_topic()->set_before(4);
-  delete_records.mutable_trim_topic()->set_exact(true);
-  cluster_.node(kOnly)->metadata().client().propose(delete_records, [](const auto&) {});
+  EXPECT_THAT(told(), HasSubstr("offsets 3 to 3 cannot be read, because of damage in the only replica that is up"));
+  EXPECT_THAT(advice(), HasSubstr("--before 4`"));
+  trim_exactly("a", 4);
   expect_well();
   EXPECT_EQ(unread("a", 4), "");
   EXPECT_EQ(damage_found(kOnly), 1U);
@@ -261,7 +282,7 @@ TEST_P(OneNode, AnOpenSegmentWithDamageIsSealedSoThatItCanBeTrimmed) {
   until_written_out(kOnly);
   cluster_.disk(kOnly).flip_bits(open_file(), 10'000);
   ASSERT_THAT(unread("a"), HasSubstr("ERR"));
-  EXPECT_TRUE(soon([&] { return told().contains("damaged from offset 83 on, in a segment that ends at 100"); }));
+  EXPECT_TRUE(soon([&] { return told().contains("offsets 83 to 83 cannot be read"); }));
   ASSERT_EQ(put("a"), "OK");
   ASSERT_EQ(request("TRIM a 100"), "OK100");
   expect_well();

@@ -78,6 +78,20 @@ class DiskStory {
     EXPECT_TRUE(soon([&] { return health_of(cluster_).well(); }, std::chrono::seconds(40))) << told();
   }
   std::string told() { return "\n" + health_of(cluster_).text() + cluster_.open_segments(); }
+  std::string advice() {
+    std::string all;
+    for (const Health health = health_of(cluster_); const Problem& problem : health.problems.list()) {
+      all += problem.advice;
+    }
+    return all;
+  }
+  void trim_exactly(const std::string& topic, std::uint64_t before) {
+    metadata::Command command;
+    command.mutable_trim_topic()->set_topic_id(partition(topic)->id.value());
+    command.mutable_trim_topic()->set_before(before);
+    command.mutable_trim_topic()->set_exact(true);
+    cluster_.node(NodeId(1))->metadata().client().propose(command, [](const auto&) {});
+  }
 
   void restart(NodeId node) {
     const Status started = cluster_.try_restart(node);

@@ -209,6 +209,22 @@ TEST_P(FewerReplicas, ReplicasThatAreAllDamagedMakeAnIntactOne) {
   expect_well();
 }
 
+TEST_P(FewerReplicas, TheReplicaThatIsKeptHasEachBatchThatAnyHad) {
+  const std::string path = file_of({partition("a")->id, SegmentId(0)});
+  for (const NodeId id : cluster_.ids()) scrub(id);
+  for (const NodeId id : cluster_.ids()) cluster_.disk(id).flip_bits(path, 2'000);
+  const std::string best = cluster_.disk(kFounder).read_file(path).value();
+  for (const NodeId id : cluster_.ids()) cluster_.disk(id).flip_bits(path, 5'000 * id.value());
+  ASSERT_THAT(request("ALTER a replicas=1"), testing::StartsWith("OK"));
+  cluster_.world().run_for(150s);
+  const std::vector<NodeId> holders = partition("a")->segments.front().replicas;
+  ASSERT_EQ(holders.size(), 1U);
+  EXPECT_TRUE(cluster_.disk(holders[0]).read_file(path) == best);
+  const metadata::Version last_change = partition("a")->segments.front().discarded;
+  cluster_.world().run_for(150s);
+  EXPECT_EQ(partition("a")->segments.front().discarded, last_change) << "the nodes take turns as the holder";
+}
+
 TEST_P(FewerReplicas, DamagedOnesStayInPlaceWhenMoreAreWantedAgain) {
   const std::string path = file_of({partition("a")->id, SegmentId(0)});
   for (const NodeId id : cluster_.ids()) scrub(id);

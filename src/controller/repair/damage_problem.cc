@@ -2,54 +2,75 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <string>
 
 namespace walrus::controller {
+namespace {
 
-Problem problem_of_damage(const DamageFacts& facts) {
-  using replication::OtherHolders;
-  const metadata::SegmentInfo& segment = facts.segment;
-  if (facts.held_beside && !segment.sealed()) {
+constexpr const char* kStartNodes = "Start the nodes that are down: they may have the records.";
+
+Problem problem_of_open_segment(const DamageFacts& facts) {
+  if (facts.held_beside) {
     const std::string advice =
         "With the other replicas intact and up, this ends by itself. If one of them is named as damaged, too, put a "
         "file back from a copy, or go on with the longest replica: `walrus-cli topic recover <partition> --lose-data`.";
-    if (segment.leader != facts.self) return {ProblemKind::kBadReplica, "the replica here is damaged", advice};
+    if (facts.segment.leader != facts.self) return {ProblemKind::kBadReplica, "the replica here is damaged", advice};
     return {ProblemKind::kUnreadable, "the leader's replica of the open segment is damaged", advice};
   }
-  if (facts.held_beside && facts.others >= OtherHolders::kUnknown) {
-    return {ProblemKind::kBadReplica, "the replica here is damaged",
-            "It is replaced by itself, once the other replicas and a Raft leader are up. Check the disk."};
+  return {ProblemKind::kUnreadable,
+          fmt::format("the only replica that is up is damaged from offset {} on, in a segment that is open",
+                      facts.from.value_or(facts.segment.base)),
+          facts.any_node_is_down ? kStartNodes
+                                 : "Stop the node and put the file back from a copy, or give the records up with "
+                                   "`walrus-cli topic recover <partition> --lose-data`."};
+}
+
+std::string advice_for_missing(const DamageFacts& facts, Offset next_intact) {
+  if (facts.any_node_is_down) return kStartNodes;
+  if (!facts.is_confirmed) {
+    return "A node that is not listed for the segment may still have these records. Give nothing up yet, and ask "
+           "again in a minute.";
+  }
+  return fmt::format(
+      "Stop the node and put the file back from a copy. To give the records up, move each group that stops there "
+      "with `walrus-cli group reset <group> --topic <topic> --partition <n> --to {0}`. When the records before them "
+      "are no longer needed, `walrus-cli topic trim <topic> --partition <n> --before {0}` deletes all up to there.",
+      next_intact);
+}
+
+}  // namespace
+
+std::optional<Problem> problem_of_damage(const DamageFacts& facts) {
+  const metadata::SegmentInfo& segment = facts.segment;
+  if (!segment.sealed() && (facts.held_beside || facts.from)) return problem_of_open_segment(facts);
+  if (facts.held_beside && facts.others != replication::OtherHolders::kNoneIsIntact) {
+    return Problem{ProblemKind::kBadReplica, "the replica here is damaged",
+                   "It is replaced by itself, once the other replicas and a Raft leader are up. Check the disk."};
   }
   if (segment.sealed() && segment.fully_uploaded()) {
-    return {ProblemKind::kBadReplica, "no replica on a node that is up is intact; readers use the bucket",
-            "Check the disks, and keep the bucket. `walrus-cli bucket check` tells whether its copy is intact."};
+    return Problem{ProblemKind::kBadReplica, "no replica on a node that is up is intact; readers use the bucket",
+                   "Check the disks, and keep the bucket. `walrus-cli bucket check` tells whether its copy is intact."};
   }
-  if (facts.held_beside && facts.others == OtherHolders::kDamagedElsewhere) {
-    return {ProblemKind::kBadReplica, "the replicas of a segment are all damaged, in different places",
-            "Readers get each batch from a replica that has it. Check the disks, and remove none of these nodes."};
+  if (!facts.mending) {
+    return Problem{facts.held_beside ? ProblemKind::kBadReplica : ProblemKind::kUnreadable,
+                   facts.from ? "no replica of a segment is whole, and the extent of the damage is being examined"
+                              : "a replica was found damaged before the restart, and is being read again",
+                   "Ask again in a moment."};
   }
-  if (!facts.from) {
-    return {ProblemKind::kUnreadable, "a replica was found damaged before the restart, and is being read again",
-            "Ask again in a moment."};
+  if (!facts.mending->lacks_batches) return std::nullopt;  // the partition was trimmed past the damage
+  if (!facts.mending->missing) {
+    return Problem{
+        ProblemKind::kBadReplica, "the replica here is damaged, and no other one is whole",
+        "Readers get each batch from a replica that has it. Check the disks, and remove none of these nodes."};
   }
-  const std::string way_out =
-      segment.sealed() ? fmt::format(
-                             "topic trim <partition> {}`, which deletes all before that offset. To lose less, move the "
-                             "groups to the end of the damage, which `walrus-cli inspect --verify` names",
-                             segment.end)
-                       : "topic recover <partition> --lose-data`";
-  const std::string surplus = segment.sealed() && segment.discarded != 0
-                                  ? " But if you have just lowered `replicas`, other nodes still have their files of "
-                                    "it. Raise it again first; if that does not help, `walrus-cli export` reads them."
-                                  : "";
-  return {ProblemKind::kUnreadable,
-          fmt::format("{} that is up is damaged from offset {} on, in a segment that {}",
-                      facts.held_beside ? "every replica" : "the only replica", *facts.from,
-                      segment.sealed() ? fmt::format("ends at {}", segment.end) : "is open"),
-          facts.any_node_is_down
-              ? "Start the nodes that are down: they may have the records."
-              : "Stop the node and put the file back from a copy, or give the records up with `walrus-cli " + way_out +
-                    "." + surplus};
+  const auto [begin, end] = *facts.mending->missing;
+  const std::uint64_t later = facts.mending->missing_count - std::min(facts.mending->missing_count, end - begin);
+  return Problem{ProblemKind::kUnreadable,
+                 fmt::format("offsets {} to {} cannot be read, because of damage in {} that is up{}", begin,
+                             end.value() - 1, facts.held_beside ? "every replica" : "the only replica",
+                             later > 0 ? fmt::format(", and {} more later in the same segment", later) : ""),
+                 advice_for_missing(facts, end)};
 }
 
 }  // namespace walrus::controller

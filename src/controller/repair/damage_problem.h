@@ -5,7 +5,7 @@
 
 #include "base/problems.h"
 #include "metadata/state/partitions/segments.h"
-#include "replication/holder_check.h"
+#include "replication/segment_mending.h"
 
 namespace walrus::controller {
 
@@ -15,10 +15,12 @@ struct DamageFacts {
   bool held_beside = false;       ///< another holder is up
   bool any_node_is_down = false;  ///< even a node that is no holder may have a replica from before the seal
   replication::OtherHolders others = replication::OtherHolders::kUnknown;
-  std::optional<Offset> from;  ///< where the damage begins; empty if it was found before the restart
+  std::optional<Offset> from;                   ///< where the damage begins; empty if it was found before the restart
+  std::optional<replication::Mending> mending;  ///< empty until it has ended
+  bool is_confirmed = false;                    ///< no other node can be expected to bring the missing records
 };
 
-/// The returned problem does not name the partition; the caller adds it.
-Problem problem_of_damage(const DamageFacts& facts);
+/// The returned problem does not name the partition; the caller adds it. Nothing if the damage affects no record.
+std::optional<Problem> problem_of_damage(const DamageFacts& facts);
 
 }  // namespace walrus::controller

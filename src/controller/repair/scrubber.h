@@ -29,6 +29,7 @@
 #include "metadata/metadata_client.h"
 #include "replication/holder_check.h"
 #include "replication/replica_table.h"
+#include "replication/segment_mending.h"
 #include "storage/damage_marks.h"
 
 namespace walrus::controller {
@@ -66,6 +67,8 @@ class Scrubber {
   void report(Problems& problems) const;
 
  private:
+  static constexpr std::size_t kMaxSuspects = 1'000;
+
   struct Target {
     metadata::PartitionPtr partition;
     const metadata::SegmentInfo* segment = nullptr;
@@ -75,11 +78,21 @@ class Scrubber {
     Offset start;  ///< of the partition
     bool sealed = false;
     std::size_t other_holders = 0;  ///< that are up
+    bool any_node_is_down = false;
     friend bool operator==(const Circumstances&, const Circumstances&) = default;
+  };
+  /// What the last mending has left. A node that is no holder may bring missing records a little later, for instance
+  /// one that has just returned. So their loss counts as confirmed only when a later mending ends in the same way.
+  struct Mended {
+    replication::Mending result;
+    Circumstances began_in;
+    io::TimePoint since;
+    bool is_confirmed = false;
   };
   struct Damage {
     std::optional<Offset> from = {};  ///< where the damage begins; empty if it was found before the restart
     replication::OtherHolders others = replication::OtherHolders::kUnknown;
+    std::optional<Mended> mended = {};
     Circumstances checked_in = {};
     io::TimePoint next_check = {};
   };
@@ -107,6 +120,8 @@ class Scrubber {
   void finish_file(const Target& target);
 
   io::Flow<> on_damage(Target target, Error error, Offset from);
+  io::Flow<> replace_or_mend(Target target);
+  void note_mending(Damage& damage, const replication::Mending& mended, const Circumstances& began_in);
   void try_bucket(storage::SegmentKey key);
   void forget_damage(storage::SegmentKey key);
   void ask_for_seal(const Target& target);

@@ -3,8 +3,9 @@
 //
 // Happy path: one of the holders sends all of the segment intact, from its disk.
 //
-// Failure: if none is intact and the replica here is, or can be mended from them, this node becomes a holder in place
-// of a damaged one. Otherwise the replica stays, since it may have the only intact copy of some batch.
+// Failure: if none is intact, the replica here is mended from them. If it then has records that they lack, this node
+// becomes a holder in place of a damaged one. Otherwise the replica stays, since it may have the only intact copy of
+// some batch.
 //
 // Loop thread of the shard.
 #pragma once

@@ -221,6 +221,11 @@ Status LocalSegment::overwrite(std::uint64_t position, const Batches& batches) {
   return file->sync();
 }
 
+Result<OffsetPosition> LocalSegment::next_indexed(Offset offset) {
+  if (closed_) return fail(*closed_);
+  return file_->next_indexed(offset);
+}
+
 Result<std::string> LocalSegment::mend_index(const SegmentIndex& rebuilt) {
   if (closed_ || !status_ || cutting() || flush_state_.syncing != FlushState::Work::kIdle) return {};
   if (seal_ != Seal::kIndexed) {

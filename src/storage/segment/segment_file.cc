@@ -241,6 +241,11 @@ OffsetPosition SegmentFile::locate(Offset offset) const {
   return read_ends_.nearest(offset, {entry.offset, entry.position});
 }
 
+Result<OffsetPosition> SegmentFile::next_indexed(Offset offset) {
+  WALRUS_TRY(load_index_now());
+  return index_.boundary_after(offset).value_or(written_);
+}
+
 Status SegmentFile::remove() {
   const std::string directory = layout::topic_directory(context_->directory, key_.partition);
   failure_ = Error{ErrorCode::kNotFound, data_path_ + " was removed"};

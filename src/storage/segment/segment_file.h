@@ -93,6 +93,9 @@ class SegmentFile final : public std::enable_shared_from_this<SegmentFile>, priv
   /// As Segment::read(), for the batches in the file.
   void read(io::DiskClass disk_class, Offset from, Offset limit, std::size_t max_bytes, BatchesDone done);
 
+  /// As Segment::next_indexed().
+  Result<OffsetPosition> next_indexed(Offset offset);
+
   /// Where to start looking for the first record at or after this time.
   void find_time(std::int64_t timestamp_ms, std::move_only_function<void(Offset)> done);
 

@@ -59,6 +59,12 @@ std::uint64_t SegmentIndex::position_after(Offset offset) const {
   return after == entries_.end() ? UINT64_MAX : after->position;
 }
 
+std::optional<OffsetPosition> SegmentIndex::boundary_after(Offset offset) const {
+  const std::uint64_t position = position_after(offset);
+  if (position == UINT64_MAX) return std::nullopt;
+  return OffsetPosition{last_before(position).offset, position};
+}
+
 void SegmentIndex::cut(std::uint64_t position) {
   std::erase_if(entries_, [&](const IndexEntry& entry) { return entry.position >= position; });
   go_back_to_last_entry();

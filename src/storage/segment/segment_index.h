@@ -50,6 +50,8 @@ class SegmentIndex {
   IndexEntry last_before(std::uint64_t position) const;
   /// Position of the first entry after `offset`; UINT64_MAX when there is none.
   std::uint64_t position_after(Offset offset) const;
+  /// Offset and position of that entry.
+  std::optional<OffsetPosition> boundary_after(Offset offset) const;
   /// Drops the entries from this position on.
   void cut(std::uint64_t position);
 

@@ -149,10 +149,7 @@ void SegmentRead::on_fault(Error error) {
   if (sequential_ || begin >= end_ || segment_->written_.position < end_ || std::exchange(has_searched_, true)) {
     return finish(fail(std::move(error)));
   }
-  OffsetPosition later = segment_->written_;
-  if (const std::uint64_t next = segment_->index_.position_after(from_); next != UINT64_MAX) {
-    later = {segment_->index_.last_before(next).offset, next};
-  }
+  const OffsetPosition later = segment_->index_.boundary_after(from_).value_or(segment_->written_);
   const std::uint64_t end = std::min({later.position, end_, begin + limits::kSegmentReadBytes});
   search_ = std::make_unique<Search>(begin, end, later, std::move(error));
   location_.position = begin;

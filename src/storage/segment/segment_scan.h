@@ -8,14 +8,9 @@
 
 #include "io/file.h"
 #include "storage/record_batch.h"
+#include "storage/segment.h"
 
 namespace walrus::storage {
-
-/// A batch boundary in a segment file: the offset and the byte position.
-struct OffsetPosition {
-  Offset offset;
-  std::uint64_t position = 0;
-};
 
 struct ScanEnd {
   OffsetPosition end;       ///< of the last undamaged batch
@@ -31,7 +26,9 @@ using BatchVisitor = std::function<void(const BatchHeader& batch, std::uint64_t 
 /// Walks from `from` to `size`, or to the first bytes that are not the expected batch.
 Result<ScanEnd> scan_batches(io::File& file, OffsetPosition from, std::uint64_t size, const BatchVisitor& visit);
 
-/// The next undamaged batch after `damaged` whose base offset is not below `damaged.offset`; nothing if there is none.
+/// The segment's next undamaged batch after `damaged`; nothing if there is none. Bytes can be an intact batch without
+/// being part of the segment, such as a record's value or a misdirected block. They are passed over if their offsets
+/// or positions do not fit the batches around them.
 Result<std::optional<OffsetPosition>> find_next_batch(io::File& file, OffsetPosition damaged, std::uint64_t size);
 
 }  // namespace walrus::storage

@@ -1,0 +1,176 @@
+#include "replication/segment_mending.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage/record_batch.h"
+
+namespace walrus::replication {
+namespace {
+
+using storage::OffsetPosition;
+
+Offset before(Offset offset) { return Offset(offset.value() - 1); }
+
+/// Intact batches with consecutive offsets.
+struct Piece {
+  storage::Batches batches;
+  Offset begin;
+  Offset end;
+  bool is_from_holder = false;
+};
+
+/// Nothing unless `batches` are intact, follow each other, and the first one has `offset`.
+std::optional<Piece> piece_of(storage::Batches batches, Offset offset) {
+  Piece piece;
+  for (const SharedBytes& batch : batches) {
+    const auto header = storage::check_batch(batch.view());
+    if (!header) return std::nullopt;
+    if (&batch == &batches.front()) {
+      if (offset < header->base_offset || offset >= header->end_offset()) return std::nullopt;
+      piece.begin = header->base_offset;
+    } else if (header->base_offset != piece.end) {
+      return std::nullopt;
+    }
+    piece.end = header->end_offset();
+  }
+  if (batches.empty()) return std::nullopt;
+  piece.batches = std::move(batches);
+  return piece;
+}
+
+/// The replica here, if overwriting damaged bytes can make it whole. Its hash is that of the batches as they were
+/// appended, whatever has become of the file.
+storage::Segment* mendable_replica(storage::ShardStore& store, const SealedSegment& segment) {
+  storage::Segment* const own = store.find(segment.key);
+  const bool has_all_offsets = own != nullptr && own->status() && own->end() == segment.end;
+  return has_all_offsets && (segment.hash == 0 || own->hash() == segment.hash) ? own : nullptr;
+}
+
+/// One pass over the segment.
+class Walk {
+ public:
+  enum class Sources { kOwnAndHolders, kHoldersOnly };
+
+  Walk(const HolderCheck& check, storage::ShardStore& store, Offset wanted_from, Sources sources)
+      : check_(check), segment_(check.segment), store_(store), wanted_from_(wanted_from), sources_(sources) {}
+
+  io::Flow<Mending> run() {
+    result_.is_conclusive = true;
+    for (OffsetPosition at{segment_.base, 0}; at.offset < segment_.end && result_.is_conclusive;) {
+      co_await io::delay(check_.loop, io::Duration(0));
+      const auto piece = co_await read(at.offset, limits::kRepairChunkBytes);
+      if (!piece || piece->begin != at.offset || piece->end > segment_.end) {
+        at = co_await pass_gap(at);
+        continue;
+      }
+      keep(*piece, at.position);
+      at = {piece->end, at.position + total_size(piece->batches)};
+    }
+    co_return result_;
+  }
+
+ private:
+  /// Batches from the one that has `offset` on. Nothing if no replica has that batch.
+  io::Flow<std::optional<Piece>> read(Offset offset, std::size_t max_bytes) {
+    storage::Segment* const own = sources_ == Sources::kOwnAndHolders ? store_.find(segment_.key) : nullptr;
+    if (own != nullptr && offset < own->durable_end()) {
+      const auto batches = co_await io::completion<Result<storage::Batches>>([&](auto done) {
+        own->read_for({.disk_class = io::DiskClass::kRepair, .uncached = true}, offset,
+                      std::min(segment_.end, own->durable_end()), max_bytes, std::move(done));
+      });
+      if (auto piece = accept(batches, offset)) co_return piece;
+    }
+    for (const NodeId holder : check_.holders) {
+      const auto batches = co_await fetch_from_holder(check_.transport, holder, segment_.key, offset, check_.version,
+                                                      {.max_bytes = max_bytes});
+      if (auto piece = accept(batches, offset)) {
+        piece->is_from_holder = true;
+        co_return piece;
+      }
+    }
+    co_return std::nullopt;
+  }
+
+  std::optional<Piece> accept(const Result<storage::Batches>& batches, Offset offset) {
+    if (batches) return piece_of(*batches, offset);
+    if (!storage::is_fault_of_file(batches.error())) result_.is_conclusive = false;
+    return std::nullopt;
+  }
+
+  void keep(const Piece& piece, std::uint64_t position) {
+    if (!piece.is_from_holder || sources_ == Sources::kHoldersOnly) return;
+    storage::Segment* const own = mendable_replica(store_, segment_);
+    const bool is_written = own != nullptr && own->overwrite(position, piece.batches);
+    result_.has_written |= is_written;
+    result_.lacks_batches |= !is_written && piece.end > wanted_from_;
+  }
+
+  /// No replica has the batch at `gap`. Takes the batches between it and the next entry of the index from behind, and
+  /// returns that entry.
+  io::Flow<OffsetPosition> pass_gap(OffsetPosition gap) {
+    storage::Segment* const own = store_.find(segment_.key);
+    const auto later = own != nullptr ? own->next_indexed(gap.offset) : Result<OffsetPosition>(gap);
+    if (!later) result_.is_conclusive = false;
+    if (!later || later->offset <= gap.offset || later->offset > segment_.end) {
+      // The file here ends before the gap does. A holder whose file has the last batch can tell where it ends.
+      const bool is_left_to_holder = (co_await read(before(segment_.end), 1)).has_value();
+      if (!is_left_to_holder) note_missing({gap.offset, segment_.end});
+      result_.lacks_batches |= segment_.end > wanted_from_;
+      co_return OffsetPosition{segment_.end, gap.position};
+    }
+    OffsetPosition back = *later;
+    while (before(back.offset) > gap.offset) {
+      co_await io::delay(check_.loop, io::Duration(0));
+      const auto piece = co_await read(before(back.offset), 1);
+      if (!piece || piece->end != back.offset || piece->begin <= gap.offset) break;
+      const std::uint64_t size = total_size(piece->batches);
+      if (gap.position + size >= back.position) break;
+      back = {piece->begin, back.position - size};
+      keep(*piece, back.position);
+    }
+    note_missing({gap.offset, back.offset});
+    co_return *later;
+  }
+
+  void note_missing(MissingOffsets gap) {
+    if (gap.end <= wanted_from_) return;
+    gap.begin = std::max(gap.begin, wanted_from_);
+    result_.lacks_batches = true;
+    result_.missing_count += gap.end - gap.begin;
+    if (!result_.missing) result_.missing = gap;
+    if (result_.missing->end == gap.begin) result_.missing->end = gap.end;
+  }
+
+  const HolderCheck& check_;
+  const SealedSegment& segment_;
+  storage::ShardStore& store_;
+  const Offset wanted_from_;
+  const Sources sources_;
+  Mending result_;
+};
+
+}  // namespace
+
+io::Flow<Mending> mend_from_holders(HolderCheck check, storage::ShardStore& store, Offset wanted_from) {
+  Walk walk(check, store, wanted_from, Walk::Sources::kOwnAndHolders);
+  Mending mended = co_await walk.run();
+  if (!mended.is_conclusive || mended.lacks_batches) co_return mended;
+  SegmentVerifier verifier(check.loop, store, io::DiskClass::kRepair, check.segment);
+  mended.is_whole = (co_await verifier.verify_stored()).has_value();
+  mended.lacks_batches = !mended.is_whole && verifier.verified_end() >= wanted_from;
+  // Each batch is intact, but they are not those that were sealed.
+  if (mended.lacks_batches && verifier.verified_end() == check.segment.end && check.holders.empty()) {
+    mended.missing = {std::max(check.segment.base, wanted_from), check.segment.end};
+  }
+  co_return mended;
+}
+
+io::Flow<bool> has_more_than_holders(HolderCheck check, storage::ShardStore& store, Mending mended) {
+  if (!mended.is_conclusive || mendable_replica(store, check.segment) == nullptr) co_return false;
+  Walk walk(check, store, {}, Walk::Sources::kHoldersOnly);
+  const Mending of_holders = co_await walk.run();
+  co_return of_holders.is_conclusive&& of_holders.missing_count > mended.missing_count;
+}
+
+}  // namespace walrus::replication

@@ -1,0 +1,41 @@
+// Mends a damaged replica of a sealed segment when no holder has the whole segment intact. Replicas that are damaged in
+// different places still have every record between them, so each takes the batches that it lacks from the others.
+//
+// A batch has the same position in all replicas' files. Past a batch that no replica has, the positions are found from
+// behind, starting at the next entry of the index.
+//
+// Loop thread only.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "replication/holder_check.h"
+
+namespace walrus::replication {
+
+struct MissingOffsets {
+  Offset begin;
+  Offset end;
+  friend bool operator==(const MissingOffsets&, const MissingOffsets&) = default;
+};
+
+/// The last three fields count only the offsets from `wanted_from` on.
+struct Mending {
+  bool is_whole = false;                  ///< the replica here is intact now
+  bool has_written = false;               ///< some batches were replaced
+  bool is_conclusive = false;             ///< every holder has responded, and the disk here could be read
+  bool lacks_batches = false;             ///< the replica here still does
+  std::optional<MissingOffsets> missing;  ///< the first offsets that neither this replica nor a holder has
+  std::uint64_t missing_count = 0;        ///< of all such offsets
+};
+
+/// Overwrites each damaged batch of the replica in `store` with that of a holder, and notes the batches that none has.
+/// A replica that is too short or has other content is only read.
+io::Flow<Mending> mend_from_holders(HolderCheck check, storage::ShardStore& store, Offset wanted_from = {});
+
+/// Whether the replica in `store` should take the place of a holder: after `mended`, it lacks fewer records than all
+/// the holders together.
+io::Flow<bool> has_more_than_holders(HolderCheck check, storage::ShardStore& store, Mending mended);
+
+}  // namespace walrus::replication
