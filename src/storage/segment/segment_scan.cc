@@ -3,14 +3,19 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <deque>
 
 #include "base/limits.h"
 #include "io/stored_file.h"
+#include "storage/segment/claimed_extent.h"
 
 namespace walrus::storage {
 namespace {
 
 constexpr std::uint64_t kSectorBytes = 4 * limits::kKiB;
+constexpr std::size_t kMagicAt = 16;
+constexpr std::uint64_t kProvenRunBytes = 4 * limits::kMiB;
+constexpr std::size_t kMaxComparedRuns = 256;
 
 /// The piece of the file that is in memory.
 class Piece {
@@ -75,6 +80,78 @@ Result<BatchHeader> checked_batch(Piece& piece, std::uint64_t position) {
   return check_batch(bytes.substr(0, header.size));
 }
 
+/// The first bytes from `from.position` on that are an intact batch, with `from.offset` or a higher one.
+Result<std::optional<OffsetPosition>> search_batch(Piece& piece, OffsetPosition from, std::uint64_t size) {
+  std::uint64_t position = from.position;
+  while (position + kBatchHeaderBytes <= size) {
+    const auto readable = piece.at(position, kBatchHeaderBytes);
+    if (!readable && readable.error().code == ErrorCode::kCorrupt) {
+      position += kSectorBytes - position % kSectorBytes;
+      continue;
+    }
+    WALRUS_ASSIGN(const std::string_view bytes, readable);
+    if (bytes.size() < kBatchHeaderBytes) break;
+    // The search may cover the whole file, so it jumps from one possible magic byte to the next.
+    const std::size_t magic = bytes.find('\2', kMagicAt);
+    const std::size_t skipped = (magic == std::string_view::npos ? bytes.size() : magic) - kMagicAt;
+    if (skipped > 0) {
+      position += skipped;
+      continue;
+    }
+    if (load_big<std::uint64_t>(bytes.data()) >= from.offset.value()) {
+      const auto batch = checked_batch(piece, position);
+      if (batch) return OffsetPosition{batch->base_offset, position};
+      if (batch.error().code != ErrorCode::kCorrupt) return fail(batch.error());
+    }
+    ++position;
+  }
+  return std::nullopt;
+}
+
+/// Where the batch at `at` ends by its header, which no CRC has confirmed. Nothing unless the header has that offset.
+Result<std::optional<OffsetPosition>> end_by_header(Piece& piece, OffsetPosition at) {
+  const auto bytes = piece.at(at.position, kBatchHeaderBytes);
+  if (!bytes && bytes.error().code != ErrorCode::kCorrupt) return fail(bytes.error());
+  if (!bytes || bytes->size() < kBatchHeaderBytes || (*bytes)[kMagicAt] != 2) return std::nullopt;
+  const ClaimedExtent claimed(bytes->data());
+  if (claimed.base != at.offset.value() || claimed.bytes < kBatchHeaderBytes) return std::nullopt;
+  return OffsetPosition{at.offset + claimed.offsets, at.position + claimed.bytes};
+}
+
+/// Batches whose headers follow each other.
+struct Run {
+  OffsetPosition begin;
+  OffsetPosition end;
+  std::size_t batches = 0;
+  bool is_proven = false;  ///< it reaches the end of the file, or is too long to be a record's value or a stray block
+};
+
+Result<Run> follow_headers(Piece& piece, OffsetPosition begin, std::uint64_t size) {
+  Run run{.begin = begin, .end = begin};
+  while (!run.is_proven) {
+    WALRUS_ASSIGN(const auto next, end_by_header(piece, run.end));
+    if (!next) break;
+    run.end = *next;
+    ++run.batches;
+    run.is_proven = next->position >= size || (run.batches > 1 && next->position - begin.position >= kProvenRunBytes);
+  }
+  return run;
+}
+
+/// Whether a damaged batch fits between the two.
+bool leaves_room(const Run& earlier, const Run& later) {
+  return earlier.end.offset < later.begin.offset && earlier.end.position + kBatchHeaderBytes <= later.begin.position;
+}
+
+/// Whether the first of the runs fits its neighbours, and so belongs to the segment.
+bool is_plausible(const std::deque<Run>& runs, const std::optional<Run>& rejected, std::uint64_t size) {
+  const Run& run = runs.front();
+  if (run.is_proven) return true;
+  if (rejected && rejected->end.offset == run.begin.offset) return false;  // both are values in one batch
+  if (runs.size() == 1) return run.batches > 1 || run.end.position + kBatchHeaderBytes <= size;
+  return leaves_room(run, runs[1]) && (!runs.back().is_proven || leaves_room(run, runs.back()));
+}
+
 }  // namespace
 
 Result<Offset> first_offset(io::File& file) {
@@ -107,32 +184,35 @@ Result<ScanEnd> scan_batches(io::File& file, OffsetPosition from, std::uint64_t 
 }
 
 Result<std::optional<OffsetPosition>> find_next_batch(io::File& file, OffsetPosition damaged, std::uint64_t size) {
-  constexpr std::size_t kMagicAt = 16;
   Piece piece(file, size);
-  std::uint64_t position = damaged.position + 1;
-  while (position + kBatchHeaderBytes <= size) {
-    const auto readable = piece.at(position, kBatchHeaderBytes);
-    if (!readable && readable.error().code == ErrorCode::kCorrupt) {
-      position += kSectorBytes - position % kSectorBytes;
-      continue;
-    }
-    WALRUS_ASSIGN(const std::string_view bytes, readable);
-    if (bytes.size() < kBatchHeaderBytes) break;
-    // The search may cover the whole file, so it jumps from one possible magic byte to the next.
-    const std::size_t magic = bytes.find('\2', kMagicAt);
-    const std::size_t skipped = (magic == std::string_view::npos ? bytes.size() : magic) - kMagicAt;
-    if (skipped > 0) {
-      position += skipped;
-      continue;
-    }
-    if (load_big<std::uint64_t>(bytes.data()) >= damaged.offset.value()) {
-      const auto batch = checked_batch(piece, position);
-      if (batch) return OffsetPosition{batch->base_offset, position};
-      if (batch.error().code != ErrorCode::kCorrupt) return fail(batch.error());
-    }
-    ++position;
+  // If only bodies are damaged, the headers lead to the next batch.
+  for (OffsetPosition at = damaged;;) {
+    WALRUS_ASSIGN(const auto next, end_by_header(piece, at));
+    if (!next || next->position > size) break;
+    if (next->position == size) return std::nullopt;
+    WALRUS_ASSIGN(const auto after_next, end_by_header(piece, *next));
+    if (!after_next) break;
+    const auto batch = checked_batch(piece, next->position);
+    if (batch) return next;
+    if (batch.error().code != ErrorCode::kCorrupt) return fail(batch.error());
+    at = *next;
   }
-  return std::nullopt;
+  std::deque<Run> runs;
+  std::optional<Run> rejected;
+  for (OffsetPosition from{damaged.offset + 1, damaged.position + 1};; runs.pop_front()) {
+    while (runs.empty() || (!runs.back().is_proven && runs.size() < kMaxComparedRuns &&
+                            from.position - runs.front().end.position < 2 * kProvenRunBytes)) {
+      WALRUS_ASSIGN(const auto begin, search_batch(piece, from, size));
+      from.position = size;
+      if (!begin) break;
+      WALRUS_ASSIGN(const Run run, follow_headers(piece, *begin, size));
+      from.position = run.end.position;
+      runs.push_back(run);
+    }
+    if (runs.empty()) return std::nullopt;
+    if (is_plausible(runs, rejected, size)) return runs.front().begin;
+    rejected = runs.front();
+  }
 }
 
 }  // namespace walrus::storage
