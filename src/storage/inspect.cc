@@ -79,6 +79,11 @@ class Inspector {
       const auto checked = read_state_file(disk_, stored);
       if (!checked && !is_fault_of_file(checked.error())) return fail(checked.error());
       if (!checked) result_.damage.push_back(checked.error().detail);
+      // Older versions wrote no second copies, so only a lone second copy proves a loss.
+      const StateFileRow& row = row_of(stored.file);
+      if (!row.is_witness || !row.copy) continue;
+      const std::string original = state_path(directory_, *row.copy);
+      if (!disk_.exists(original).value_or(true)) result_.damage.push_back(original + " is gone");
     }
     return {};
   }
@@ -240,7 +245,7 @@ class Inspector {
       WALRUS_ASSIGN(const auto next, find_next_batch(log, scan.end, segment.bytes));
       segment.damage.push_back(fmt::format(
           "{} at {} to {}, offsets {} to {}: {}", path, scan.end.position, next ? next->position : segment.bytes,
-          scan.end.offset, next ? fmt::format("{}", next->offset) : std::string("the end"), scan.damage));
+          scan.end.offset, next ? fmt::format("{}", next->offset.value() - 1) : std::string("the end"), scan.damage));
       if (!next || next->position > torn_from) break;
       from = *next;
     }

@@ -36,6 +36,13 @@ class StateFiles(NodeCase):
         unknown = [name for name in found if not re.fullmatch(rf"{known}|.*\.(log|idx|wal)|raft/(log-|.*snapshot).*", name)]
         self.assertEqual(unknown, [])
 
+    def test_inspect_names_a_lost_identity(self):
+        self.stop()
+        (self.folder / "node_1/identity").unlink()
+        inspected = subprocess.run([WALRUS_CLI, "inspect", self.folder / "node_1"], capture_output=True, text=True)
+        self.assertEqual(inspected.returncode, 1)
+        self.assertIn("node_1/identity is gone", inspected.stdout + inspected.stderr)
+
     def test_the_scrub_rewrites_what_only_a_start_writes(self):
         intact = {name: (self.folder / name).read_bytes() for name in OF_A_START}
         for name, content in intact.items():

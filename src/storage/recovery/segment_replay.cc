@@ -249,7 +249,7 @@ Status SegmentReplay::walk_damage(io::File& data_file, ScanEnd scan, std::uint64
     WALRUS_ASSIGN(const auto next, find_next_batch(data_file, damaged, size));
     why += fmt::format("{}{} at {} to {}, offsets {} to {}: {}", why.empty() ? "" : "; ", data_path_, damaged.position,
                        next ? next->position : size, damaged.offset,
-                       next ? fmt::format("{}", next->offset) : std::string("the end"), scan.damage);
+                       next ? fmt::format("{}", next->offset.value() - 1) : std::string("the end"), scan.damage);
     if (!next) break;
     WALRUS_ASSIGN(scan, scan_batches(data_file, *next, size, {}));
   }

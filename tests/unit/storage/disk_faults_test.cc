@@ -349,7 +349,7 @@ TEST_F(Rot, InTheMiddleOfTheLogIsReportedAndNeverSilentlyShortens) {
       << store.report.damage[0];
   Segment& segment = store.segment();
   EXPECT_EQ(segment.status().error().code, ErrorCode::kCorrupt) << "suspect";
-  EXPECT_NE(segment.status().error().detail.find("offsets 10 to 11"), std::string::npos)
+  EXPECT_NE(segment.status().error().detail.find("offsets 10 to 10"), std::string::npos)
       << segment.status().error().detail;
   EXPECT_FALSE(append(segment, {"not on top of damage"}));
   EXPECT_EQ(store.values(segment, Offset(0), Offset(10)), Strings(written_.begin(), written_.begin() + 10));

@@ -77,7 +77,7 @@ TEST_F(Inspect, VerifyFindsDamageAndGoesOnAfterIt) {
   ASSERT_TRUE(found.damaged());
   ASSERT_EQ(found.segments[0].damage.size(), 1u);
   EXPECT_EQ(found.segments[0].damage[0], log + " at " + std::to_string(3 * size) + " to " + std::to_string(4 * size) +
-                                             ", offsets 6 to 8: batch: CRC mismatch");
+                                             ", offsets 6 to 7: batch: CRC mismatch");
   EXPECT_EQ(found.segments[0].batches_checked, 29u);
   EXPECT_EQ(found.segments[0].end, Offset(60));
 }
