@@ -14,10 +14,12 @@
 #include "metadata/state/nodes/full_disks.h"
 #include "metadata/state/nodes/placement.h"
 #include "node/disk_report.h"
+#include "node/forgotten_transactions.h"
 #include "node/node_table.h"
 #include "node/quorum_query.h"
 #include "node/shard.h"
 #include "peer.pb.h"
+#include "raft/file_check.h"
 #include "storage/layout.h"
 
 namespace walrus::node {
@@ -127,6 +129,7 @@ Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Di
 /// The only voter can decide at once whether a segment is unknown. Any other node may lag, and asks the cluster in
 /// start().
 Status Node::find_unknown_segments(bool may_join) {
+  const storage::LoggedTransactions logged = std::exchange(recovery_.transactions, {});
   stored_view_ = metadata_->stored_view(disk_).value_or(nullptr);
   WALRUS_ASSIGN(auto segments, storage::list_segments(disk_, options_.directory));
   stored_segments_.unknown = unknown_segments(stored_view_ ? *stored_view_ : *view(), segments);
@@ -134,6 +137,14 @@ Status Node::find_unknown_segments(bool may_join) {
   if (!is_only_voter(*stored_view_, id(), may_join)) {
     stored_segments_.newest_known = newest_known_segments(*stored_view_, segments);
     return {};
+  }
+  const std::string forgotten = find_forgotten_transaction(*stored_view_, logged);
+  if (!forgotten.empty()) {
+    // Recovery has emptied the write-ahead log, so the next start would not find the transaction.
+    metadata_.reset();
+    WALRUS_TRY(raft::note_lost_log_end(disk_, options_.directory + "/raft",
+                                       storage::layout::raft_witness(options_.directory)));
+    return fail(metadata_too_old(options_.directory, "a transaction in topic " + forgotten));
   }
   if (stored_segments_.unknown.empty()) return {};
   return fail(metadata_too_old(options_.directory, stored_segments_.unknown));

@@ -51,14 +51,19 @@ std::vector<storage::SegmentKey> unknown_segments(const metadata::View& view,
   return segments;
 }
 
-Error metadata_too_old(const std::string& directory, std::span<const storage::SegmentKey> unknown) {
+Error metadata_too_old(const std::string& directory, const std::string& what_is_unknown) {
   return {ErrorCode::kCorrupt,
-          fmt::format("the metadata in {0}/raft has lost its end, or is older than the segments: it does not know {1} "
-                      "(unknown segments: {2}). Restore the whole directory from a complete copy. Or, if other nodes "
+          fmt::format("the metadata in {0}/raft has lost its end, or is older than the segments: it does not know {1}. "
+                      "Restore the whole directory from a complete copy. Or, if other nodes "
                       "have intact metadata, remove this node and start it with an empty directory. Or save the "
                       "records with `walrus-cli export {0}`, and go on with what is here with `walrusd "
                       "--force-new-cluster`",
-                      directory, storage::layout::segment_log(directory, unknown.front()), unknown.size())};
+                      directory, what_is_unknown)};
+}
+
+Error metadata_too_old(const std::string& directory, std::span<const storage::SegmentKey> unknown) {
+  const std::string first = storage::layout::segment_log(directory, unknown.front());
+  return metadata_too_old(directory, fmt::format("{} (unknown segments: {})", first, unknown.size()));
 }
 
 io::Flow<> expect_cluster_to_know(io::Loop& loop, io::Disk& disk, metadata::MetadataClient& metadata,

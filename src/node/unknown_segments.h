@@ -23,7 +23,9 @@ namespace walrus::node {
 std::vector<storage::SegmentKey> unknown_segments(const metadata::View& view,
                                                   std::vector<storage::SegmentKey> segments);
 
-/// The kCorrupt for the node's `directory`, with the remedy. REQUIRES: `unknown` is not empty. Any thread.
+/// The kCorrupt for the node's `directory`, with the remedy. Any thread.
+Error metadata_too_old(const std::string& directory, const std::string& what_is_unknown);
+/// REQUIRES: `unknown` is not empty.
 Error metadata_too_old(const std::string& directory, std::span<const storage::SegmentKey> unknown);
 
 /// For each partition of the view, the last of the `segments` that the view knows. REQUIRES: `segments` is sorted. Any

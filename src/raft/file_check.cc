@@ -70,6 +70,15 @@ std::vector<Error> check_vote_and_log(io::Disk& disk, const std::string& directo
   return errors;
 }
 
+Status note_lost_log_end(io::Disk& disk, const std::string& directory, const std::string& witness_path) {
+  io::WitnessFile file(disk, witness_path);
+  WALRUS_ASSIGN(auto witness, read_witness(file));
+  WALRUS_ASSIGN(const LogFiles log, read_log_files(disk, directory));
+  if (!witness || log.files.empty()) return fail(ErrorCode::kNotFound, directory + " has no log, or no witness");
+  witness->log = {.sequence = log.files.back().sequence, .appends = log.appends + 1};
+  return file.write(encode_witness(*witness));
+}
+
 std::vector<std::string> snapshot_files(io::Disk& disk, const std::string& directory) {
   std::vector<std::string> paths;
   const std::uint64_t index = newest_snapshot_index(disk, directory).value_or(0);  // the log's check reports an error

@@ -1,4 +1,4 @@
-// Checks the files of a Raft member and changes nothing: for the scrub, and for `walrus-cli inspect`. Each error is one
+// Checks the files of a Raft member, for the scrub and for `walrus-cli inspect`. Each error is one
 // that the member's next start would meet, or a loss that it would not notice. Blocking.
 #pragma once
 
@@ -18,6 +18,10 @@ std::vector<Error> check_vote_and_log(io::Disk& disk, const std::string& directo
 
 /// Checks the vote, the log and the snapshot of a member that does not run.
 std::vector<Error> check_files(io::Disk& disk, const std::string& directory, const std::string& witness_path);
+
+/// For a log that other evidence has shown to be too short. Changes the witness so that each later check and start
+/// finds that, too. REQUIRES: the member does not run.
+Status note_lost_log_end(io::Disk& disk, const std::string& directory, const std::string& witness_path);
 
 /// The paths of the newest snapshot and of its second copy, as far as they exist.
 std::vector<std::string> snapshot_files(io::Disk& disk, const std::string& directory);

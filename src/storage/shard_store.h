@@ -18,6 +18,7 @@
 #include "io/file.h"
 #include "io/flow.h"
 #include "io/loop.h"
+#include "storage/logged_transactions.h"
 #include "storage/options.h"
 #include "storage/segment.h"
 
@@ -149,6 +150,7 @@ struct RecoveryReport {
   /// A WAL was written with a weaker policy than `always`, and not closed: acknowledged records may be lost.
   bool weaker_fsync = false;
   std::vector<std::string> damage;  ///< a sentence for each: file, position, offsets, and what recovery has done
+  LoggedTransactions transactions;
 };
 
 /// Every segment that has a file, sorted by partition and segment.

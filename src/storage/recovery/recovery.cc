@@ -207,7 +207,10 @@ Status WalRecovery::replay_to_file(const wal::EntryView& entry, bool lost_groups
     refused_[key] = added_to.error().detail;
   }
   gathered_ += segment.gathered();
-  if (is_batch) ++report_.batches_replayed;
+  if (is_batch) {
+    ++report_.batches_replayed;
+    note_logged_batch(report_.transactions, key, entry.batch);
+  }
   return limit_memory();
 }
 
