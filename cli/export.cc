@@ -4,9 +4,13 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <charconv>
+#include <filesystem>
 #include <iostream>
+#include <iterator>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -101,10 +105,10 @@ class StoredOutcomes {
 
 /// The batch's valid records: not aborted, not trimmed, and not past the end at which their segment was sealed.
 Result<std::string> exported_lines(const SharedBytes& stored, storage::SegmentKey key,
-                                   const metadata::PartitionInfo* partition, StoredOutcomes& outcomes) {
+                                   const metadata::PartitionInfo* partition, StoredOutcomes& outcomes, Offset from) {
   const metadata::SegmentInfo* segment = partition != nullptr ? partition->find(key.segment) : nullptr;
   WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(stored.view()));
-  const bool is_cleaned = segment != nullptr && segment->cleaned();  // a cleaned segment has no aborted records
+  const bool is_cleaned = key.segment >= metadata::kFirstCleanedId;  // a cleaned segment has no aborted records
   const metadata::Outcome outcome = header.transactional() && !is_cleaned
                                         ? outcomes.of(header, key.partition, partition)
                                         : metadata::Outcome::kCommit;
@@ -115,7 +119,7 @@ Result<std::string> exported_lines(const SharedBytes& stored, storage::SegmentKe
   for (std::string lines;;) {
     WALRUS_ASSIGN(const auto record, records.next());
     if (!record || (segment != nullptr && segment->sealed() && record->offset >= segment->end)) return lines;
-    if (!partition || record->offset >= partition->start()) {
+    if (record->offset >= (partition != nullptr ? partition->start() : from)) {
       lines += exported_line(*record, key.partition, partition, outcome == metadata::Outcome::kNone);
     }
   }
@@ -135,6 +139,28 @@ std::vector<storage::SegmentKey> current_segments(std::vector<storage::SegmentKe
   return keys;
 }
 
+/// Without the metadata, only their offsets tell the order of a compacted partition's segments. Of two that begin
+/// together, the later one has replaced the other.
+void sort_unknown_compacted(std::vector<storage::SegmentKey>& keys, const metadata::View& view,
+                            storage::OfflineReader reader) {
+  for (auto first = keys.begin(); first != keys.end();) {
+    const PartitionId id = first->partition;
+    const auto end = std::ranges::find_if(first, keys.end(), [id](auto key) { return key.partition != id; });
+    if (!view.find_partition(id) && std::prev(end)->segment >= metadata::kFirstCleanedId) {
+      std::map<storage::SegmentKey, Offset> bases;
+      for (const storage::SegmentKey key : std::ranges::subrange(first, end)) {
+        std::ignore = reader.read(key, [&](const SharedBytes& batch) -> Status {
+          WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(batch.view()));
+          bases[key] = header.base_offset;
+          return fail(ErrorCode::kConflict);  // ends the read
+        });
+      }
+      std::ranges::sort(first, end, {}, [&](auto key) { return std::pair(bases[key], ~key.segment.value()); });
+    }
+    first = end;
+  }
+}
+
 /// Adds the losses that a comparison of the segments with the metadata cannot show.
 void add_hidden_losses(io::Disk& disk, const std::string& directory, const metadata::View& view, const auto& is_wanted,
                        std::vector<std::string>& gaps) {
@@ -147,7 +173,8 @@ void add_hidden_losses(io::Disk& disk, const std::string& directory, const metad
   }
 }
 
-Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, const ExportOptions& options) {
+Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, const ExportOptions& options,
+                               std::optional<PartitionId> only_id = {}) {
   const std::string& only = options.topic;
   if (is_running(disk, directory)) {
     return fail(ErrorCode::kLocked, directory + " is in use by a walrusd: stop it first");
@@ -162,10 +189,14 @@ Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, con
   const auto catalog = embedded::read_stored_catalog(reader);
   if (!catalog) print_error("the store's catalog cannot be read: " + catalog.error().message());
   bool whole = stored && catalog;
-  const std::vector<storage::SegmentKey> keys = current_segments(reader.segments(), *view);
+  std::vector<storage::SegmentKey> keys = current_segments(reader.segments(), *view);
+  if (only_id) std::erase_if(keys, [&](storage::SegmentKey key) { return key.partition != only_id; });
+  sort_unknown_compacted(keys, *view, reader);
+  std::map<PartitionId, Offset> cleaned_ends;  // what a compacted segment has covered is not printed again
   StoredOutcomes outcomes(reader, keys);
   MissingOffsets missing(view, owner_of(disk, directory).value_or(NodeId()), catalog.value_or(std::nullopt));
   const auto is_wanted = [&](const metadata::PartitionInfo* partition) {
+    if (only_id) return partition == nullptr || partition->id == only_id;
     return only.empty() || (partition != nullptr && (partition->name == only || partition->topic->name == only));
   };
   std::vector<std::string> suspects;
@@ -180,9 +211,13 @@ Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, con
     }
     ExitStatus printed = ExitStatus::kOk;
     const Status read = reader.read(key, [&](const SharedBytes& batch) -> Status {
-      WALRUS_ASSIGN(const std::string lines, exported_lines(batch, key, partition.get(), outcomes));
+      WALRUS_ASSIGN(const std::string lines,
+                    exported_lines(batch, key, partition.get(), outcomes, cleaned_ends[key.partition]));
       WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(batch.view()));
       missing.add(key, header);
+      if (!partition && key.segment >= metadata::kFirstCleanedId) {
+        cleaned_ends[key.partition] = std::max(cleaned_ends[key.partition], header.end_offset());
+      }
       printed = print_text(lines);
       return printed == ExitStatus::kOk ? Status() : fail(ErrorCode::kIo);
     });
@@ -230,11 +265,27 @@ ExitStatus export_file(io::Disk& disk, const ExportOptions& options) {
   return damage->empty() ? ExitStatus::kOk : ExitStatus::kRefused;
 }
 
+/// The node's directory and the partition's id, if `path` is a folder in topics/.
+std::optional<std::pair<std::string, PartitionId>> as_partition_folder(const std::string& path) {
+  std::error_code error;
+  const std::filesystem::path folder = std::filesystem::canonical(path, error);
+  const std::string name = folder.filename();
+  std::uint64_t id = 0;
+  const bool is_number = std::from_chars(name.data(), name.data() + name.size(), id).ptr == name.data() + name.size();
+  if (error || !is_number || folder.parent_path().filename() != "topics") return std::nullopt;
+  return std::pair(folder.parent_path().parent_path().string(), PartitionId(id));
+}
+
 }  // namespace
 
 ExitStatus run_export(const ExportOptions& options) {
   io::PosixDisk disk({.use_io_uring = false});
   if (options.directory.ends_with(".log") && !disk.list(options.directory)) return export_file(disk, options);
+  if (const auto folder = as_partition_folder(options.directory)) {
+    if (!options.topic.empty()) return report(ExitStatus::kUsage, "--topic needs a node's directory");
+    const Result<ExitStatus> status = export_node(disk, folder->first, options, folder->second);
+    return status ? *status : report(ExitStatus::kUnreachable, status.error().detail);
+  }
   const auto nodes = node_directories(disk, options.directory);
   if (nodes && nodes->size() > 1) {
     return report(ExitStatus::kUsage, fmt::format("{} holds {} nodes: name one, such as {}", options.directory,

@@ -78,16 +78,22 @@ Result<bool> read_content(io::Disk& disk, const std::string& directory, storage:
   return transactional;
 }
 
-/// Skips partitions with compaction or transactions: their files cannot be interpreted without the lost Raft entries.
+/// Skips partitions that were compacted or have transactions: their files cannot be interpreted without the lost Raft
+/// entries.
 Result<std::map<PartitionId, metadata::SegmentContents>> find_later_segments(io::Disk& disk,
                                                                              const std::string& directory,
                                                                              const metadata::View& view) {
   std::map<PartitionId, metadata::SegmentContents> files;
   std::set<PartitionId> with_transactions;
   WALRUS_ASSIGN(const auto unknown, find_unknown_segments(disk, directory, view));
+  std::set<PartitionId> cleaned;
+  for (const storage::SegmentKey key : unknown) {
+    if (key.segment >= metadata::kFirstCleanedId) cleaned.insert(key.partition);
+  }
   for (const storage::SegmentKey key : unknown) {
     const metadata::PartitionPtr partition = view.find_partition(key.partition);
-    if (!partition || partition->topic->options.compacted || key.segment >= metadata::kFirstCleanedId) continue;
+    if (!partition || partition->cleaning->next_id != metadata::kFirstCleanedId || cleaned.contains(key.partition))
+      continue;
     for (const SegmentId segment : {partition->last().id, key.segment}) {
       WALRUS_ASSIGN(const bool transactional,
                     read_content(disk, directory, {key.partition, segment}, files[key.partition]));
@@ -98,20 +104,40 @@ Result<std::map<PartitionId, metadata::SegmentContents>> find_later_segments(io:
   return files;
 }
 
-Result<bool> has_transactions_or_compaction(io::Disk& disk, const std::string& directory) {
+Result<std::set<PartitionId>> find_transactions_and_compaction(io::Disk& disk, const std::string& directory) {
   WALRUS_ASSIGN(storage::OfflineReader reader, storage::OfflineReader::open(disk, directory));
-  bool has_transactions = false;
-  const auto visit = [&](const SharedBytes& batch) -> Status {
-    WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(batch.view()));
-    has_transactions |= header.transactional();
-    return {};
-  };
+  std::set<PartitionId> found;
   for (const storage::SegmentKey key : reader.segments()) {
-    if (key.segment >= metadata::kFirstCleanedId) return true;
-    WALRUS_TRY(reader.read(key, visit));
-    if (has_transactions) return true;
+    if (key.segment >= metadata::kFirstCleanedId) found.insert(key.partition);
+    if (found.contains(key.partition)) continue;
+    WALRUS_TRY(reader.read(key, [&](const SharedBytes& batch) -> Status {
+      WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(batch.view()));
+      if (header.transactional()) found.insert(key.partition);
+      return {};
+    }));
   }
-  return false;
+  return found;
+}
+
+/// A line for each partition that was left out, and what to do about them.
+Result<std::string> left_out_text(io::Disk& disk, const std::string& directory, const metadata::NewCluster& made) {
+  if (made.left_out.empty()) return std::string();
+  WALRUS_TRY(storage::recover(disk, directory));  // so that the folders have the records of the WALs, too
+  std::string text =
+      "These topics are removed from the metadata, since their transactions or compaction need the lost entries:\n";
+  for (const metadata::TopicPtr& topic : made.left_out) {
+    for (std::uint32_t i = 0; i < topic->partitions; ++i) {
+      const metadata::PartitionPtr partition = made.stored->find_partition(*topic, i);
+      const std::string folder = storage::layout::topic_directory(directory, partition->id);
+      WALRUS_ASSIGN(const bool has_files, disk.exists(folder));
+      text += fmt::format("topic {}: {}\n", partition->name,
+                          has_files ? "its records are kept in " + folder : "it has no records here");
+    }
+  }
+  return text +
+         "Before you start the node, save each of these folders with `walrus-cli export <folder> > <file>`. Then "
+         "create "
+         "the topics again, fill them with `walrus-cli import`, and delete the folders.\n";
 }
 
 /// A line for each segment that the metadata still does not know. Its partition will reuse the segment's id, so
@@ -153,7 +179,7 @@ Result<std::string> force_new_cluster(const Config& config) {
       .quarantine = storage::layout::quarantine_directory(directory),
       .self = config.node_id,
       .find_later_segments = [&](const metadata::View& view) { return find_later_segments(disk, directory, view); },
-      .has_transactions_or_compaction = [&] { return has_transactions_or_compaction(disk, directory); }};
+      .find_transactions_and_compaction = [&] { return find_transactions_and_compaction(disk, directory); }};
   WALRUS_ASSIGN(const metadata::NewCluster made, metadata::force_new_cluster(disk, options));
   WALRUS_ASSIGN(const auto unknown, find_unknown_segments(disk, directory, *made.stored));
   WALRUS_ASSIGN(const storage::Inspection found, storage::inspect(disk, directory, {}));
@@ -177,10 +203,12 @@ Result<std::string> force_new_cluster(const Config& config) {
   std::vector<storage::SegmentKey> left = unknown;
   std::erase_if(left, [&](storage::SegmentKey key) {
     const metadata::PartitionPtr partition = made.continued->find_partition(key.partition);
-    return partition && key.segment <= partition->last().id;
+    const bool is_left_out = !partition && made.stored->find_partition(key.partition);
+    return is_left_out || (partition && key.segment <= partition->last().id);
   });
   WALRUS_ASSIGN(const std::string moved, set_aside(disk, directory, *made.continued, left, found));
-  report += moved;
+  WALRUS_ASSIGN(const std::string left_out, left_out_text(disk, directory, made));
+  report += moved + left_out;
   const auto is_other = [&](const auto& node) {
     return node.first != config.node_id && node.second.state != metadata::NodeState::kRemoved;
   };

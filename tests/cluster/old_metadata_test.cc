@@ -182,20 +182,18 @@ TEST_F(OldMetadata, WithAZeroedBlockInTheLogOfASingleNodeKeepsWhatComesAfterIt) 
   EXPECT_EQ(read_file(*std::filesystem::directory_iterator(node.folder() / "quarantine")), damaged);
 }
 
-TEST_F(OldMetadata, WithAGapIsNotUsedForACompactedTopic) {
+TEST_F(OldMetadata, WithAGapKeepsATopicThatWasNotCompactedYet) {
   Cluster one(1);
   one.start();
   Node& node = one.node(1);
   ASSERT_EQ(node.request("REGISTER keyed cleanup.policy=compact"), "OK");
   fill_raft_log(node);
   node.stop();
-  const std::filesystem::path log = node.folder() / "raft/log-0000000000000001";
-  const std::string damaged = zero_second_block(log);
-  const Finished forced = node.force_new_cluster();
-  EXPECT_NE(forced.ended.code, 0);
-  EXPECT_THAT(forced.errors, ::testing::HasSubstr("compacted topics need every entry"));
-  EXPECT_EQ(read_file(log), damaged);
-  EXPECT_EQ(exported_records(node), 400u);
+  zero_second_block(node.folder() / "raft/log-0000000000000001");
+  EXPECT_THAT(force(node), ::testing::Not(::testing::HasSubstr("are removed")));
+  node.start_and_wait();
+  expect_records(node, "logs", 400);
+  EXPECT_THAT(node.request("STATE keyed"), ::testing::Not(::testing::StartsWith("ERR")));
 }
 
 TEST_F(OldMetadata, ThatLacksATopicOrIsMissingStopsASingleNode) {

@@ -3,10 +3,14 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <iterator>
+#include <ranges>
+#include <string_view>
 
 #include "metadata/service/stored_view.h"
 #include "metadata/state/cluster_state.h"
 #include "metadata/state/mirrors/mirrors.h"
+#include "metadata/state/partitions/cleaning.h"
 #include "metadata/state/partitions/leader_epochs.h"
 #include "metadata/state/partitions/sealing.h"
 #include "metadata/state/transactions/transactions.h"
@@ -40,12 +44,33 @@ std::unexpected<Error> beyond_repair(const std::string& cause) {
 }
 
 /// After a gap, commits and aborts would be taken for those of other transactions, and cleaned segments for leftovers.
-bool needs_every_entry(const View& view) {
-  bool has_transactions = false;
-  for (std::size_t i = 0; i < TransactionalIds::kStripes; ++i) {
-    has_transactions |= !view.transactions().ids.stripe(i).empty();
+Result<std::vector<TopicPtr>> topics_that_need_every_entry(const View& view, const NewClusterOptions& options) {
+  WALRUS_ASSIGN(const std::set<PartitionId> by_files, options.find_transactions_and_compaction());
+  std::map<std::string_view, TopicPtr> topics;
+  for (const auto& [name, partition] : view.partitions()) {
+    const bool by_view =
+        view.transactions().partitions.find(partition->id) || partition->cleaning->next_id != kFirstCleanedId;
+    if (by_view || by_files.contains(partition->id)) topics[partition->topic->name] = partition->topic;
   }
-  return has_transactions || view.has_compacted_topics();
+  std::vector<TopicPtr> sorted;
+  std::ranges::copy(std::views::values(topics), std::back_inserter(sorted));
+  return sorted;
+}
+
+/// Removes the topics without a record of their deletion, so that the node keeps their files (docs/internals/adr/0053).
+Status leave_out(ClusterState& state, const std::vector<TopicPtr>& topics) {
+  const ViewPtr before = state.view();
+  for (const TopicPtr& topic : topics) {
+    Command command;
+    command.mutable_delete_topic()->set_topic_id(topic->id.value());
+    WALRUS_TRY(state.apply(state.version() + 1, command));
+  }
+  Snapshot snapshot;
+  snapshot.ParseFromString(state.snapshot());
+  auto& deleted = *snapshot.mutable_deleted_topics();
+  const auto is_left_out = [&](const auto& one) { return before->find_partition(PartitionId(one.id())) != nullptr; };
+  deleted.erase(std::ranges::remove_if(deleted, is_left_out).begin(), deleted.end());
+  return state.restore(snapshot.SerializeAsString());
 }
 
 bool is_only_node(const View& view, NodeId self) {
@@ -114,17 +139,15 @@ Result<NewCluster> force_new_cluster(io::Disk& disk, const NewClusterOptions& op
   WALRUS_ASSIGN(const auto vote, raft::load_vote(disk, directory));
   WALRUS_ASSIGN(const auto new_id, raft::load_member_id(disk, directory));
   if (node == nullptr && !made.damage.empty()) return beyond_repair(made.damage.front());
-  // The survivor of a cluster always lacks the end of the log, and has no better way out.
-  if (!gaps->empty() || (!made.damage.empty() && is_only_node(*made.stored, self))) {
-    WALRUS_ASSIGN(const bool needs_all,
-                  needs_every_entry(*made.stored) ? true : options.has_transactions_or_compaction());
-    const std::string& loss = gaps->empty() ? made.damage.front() : gaps->front();
-    if (needs_all) return beyond_repair(loss + ", and transactions and compacted topics need every entry");
-  }
   if (node == nullptr || node->state == NodeState::kRemoved || !vote || (new_id && *new_id != node->raft_id)) {
     return fail(ErrorCode::kRefused, fmt::format("{}: node {} is no member of a cluster", directory, self));
   }
   const raft::Members members{{.raft_id = node->raft_id, .node_id = self, .address = node->peer_address}};
+  // The survivor of a cluster always lacks the end of the log, and has no better way out.
+  if (!gaps->empty() || (!made.damage.empty() && is_only_node(*made.stored, self))) {
+    WALRUS_ASSIGN(made.left_out, topics_that_need_every_entry(*made.stored, options));
+    WALRUS_TRY(leave_out(state, made.left_out));
+  }
   WALRUS_TRY(continue_partitions(state, options));
   made.continued = state.view();
   state.set_members(members);

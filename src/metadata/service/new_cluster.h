@@ -9,6 +9,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -37,15 +38,16 @@ struct NewClusterOptions {
   /// Called only if the cluster has a single node. Returns the files of the partitions that have segments which the
   /// view does not know.
   std::function<Result<std::map<PartitionId, SegmentContents>>(const View&)> find_later_segments;
-  /// Returns whether a segment here has a batch of a transaction, or was compacted. Called if Raft entries are lost,
-  /// since only the lost entries may have shown that.
-  std::function<Result<bool>()> has_transactions_or_compaction;
+  /// Returns the partitions whose files here have a batch of a transaction, or a compacted segment. Called if Raft
+  /// entries are lost, since only the lost entries may have shown that.
+  std::function<Result<std::set<PartitionId>>()> find_transactions_and_compaction;
 };
 
 struct NewCluster {
   ViewPtr stored;                   ///< the state as Raft's files had it
   ViewPtr continued;                ///< that state with the adopted segments
   std::vector<std::string> damage;  ///< one sentence for each fault in Raft's files
+  std::vector<TopicPtr> left_out;   ///< the topics that the lost entries are needed for; their files stay
 };
 
 /// kRefused when the node is no member.
