@@ -30,7 +30,7 @@ class FullDisks(NodeCase):
 
     def run_node(self, node, first, *flags):
         with open(self.folder / f"log{node.number}", "a") as log:
-            node.start(node.program, first, ["--shards", "2", *flags], log)
+            node.start(node.program, first, ["--shards", "2", "--kafka-port", str(node.kafka_port), *flags], log)
         self.addCleanup(self.end, node, node.process)
 
     def fill(self, size, options, segment_entries, value):
@@ -71,6 +71,8 @@ class FullDisks(NodeCase):
         self.assertEqual(status.returncode, 1)
         self.assertRegex(status.stdout, r"cannot be written to \([^)]*filler.*Trim or delete a topic")
         client.ask("COMMIT kept readers 1")
+        newcomer = ["kcat", "-b", f"127.0.0.1:{nodes[0].kafka_port}", "-G", "newcomer", "-o", "beginning", "-c", "1", "kept"]
+        self.assertEqual(subprocess.run(newcomer, capture_output=True, timeout=60).stdout, b"1\n")
 
         for node in nodes:
             node.process.kill()

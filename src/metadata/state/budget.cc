@@ -33,6 +33,7 @@ constexpr std::uint64_t kTransactionalIdCost = 256;
 constexpr std::uint64_t kTransactionEntryCost = 128;
 constexpr std::uint64_t kUserCost = 768;
 constexpr std::uint64_t kAclCost = 256;
+constexpr std::uint64_t kGroupBytesOnFullDisks = 2 * limits::kMiB;  // a few thousand groups
 
 std::uint64_t cost_of_configs(const auto& configs) {
   std::uint64_t bytes = 0;
@@ -140,6 +141,12 @@ Status check_budget(const View& view, std::uint64_t more_bytes) {
 Status check_growth(const View& view, std::uint64_t more_bytes) {
   WALRUS_TRY(check_budget(view, more_bytes));
   return more_bytes == 0 ? Status() : check_voter_space(view);
+}
+
+Status check_group_growth(const View& view, std::uint64_t more_bytes) {
+  const bool fits = usage_of(view)[Table::kConsumerGroups].bytes + more_bytes <= kGroupBytesOnFullDisks;
+  return view.has(Feature::kGroupsOnFullDisks) && fits ? check_budget(view, more_bytes)
+                                                       : check_growth(view, more_bytes);
 }
 
 Status check_producer_growth(const View& view, std::uint64_t more_bytes) {

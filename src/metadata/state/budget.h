@@ -49,6 +49,10 @@ Status check_budget(const View& view, std::uint64_t more_bytes);
 /// (check_voter_space()).
 Status check_growth(const View& view, std::uint64_t more_bytes);
 
+/// As check_growth(), for a consumer group. Reading is often how a full disk gets emptied, so groups may take a little
+/// of Raft's reserve.
+Status check_group_growth(const View& view, std::uint64_t more_bytes);
+
 /// As check_growth(), for a producer's name. Without a name a client cannot write to the topics that exist, so names
 /// may exceed the budget by an eighth.
 Status check_producer_growth(const View& view, std::uint64_t more_bytes);

@@ -81,6 +81,8 @@ enum class Feature : std::uint8_t {
   kKeptRetention = 15,    ///< a migrated topic's default at creation is no shorter than a retention that it has not set
   kCancelledDeletions = 15,    ///< a deletion that waits for a checkpoint can be cancelled
   kRestoredSharedCursor = 15,  ///< an unused shared cursor goes back when a trim is undone
+  kGroupsOnFullDisks = 15,     ///< a new consumer group can read while the disks are full
+  kOnlyWriterConsent = 15,     ///< nothing is deleted from a full bucket until an operator allows it
 };
 
 constexpr std::uint32_t level_of(Feature feature) { return static_cast<std::uint32_t>(feature); }

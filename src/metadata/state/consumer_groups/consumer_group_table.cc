@@ -260,7 +260,7 @@ Status open_consumer_group(Draft& draft, Version index, const OpenConsumerGroup&
   after->revision = 0;
   after->changed = index;
   WALRUS_TRY(check_former_limit(draft, before.get(), *after));
-  if (before == nullptr) WALRUS_TRY(check_growth(draft, cost_of(command.group(), *after).bytes));
+  if (before == nullptr) WALRUS_TRY(check_group_growth(draft, cost_of(command.group(), *after).bytes));
   put_consumer_group(draft, command.group(), std::move(after));
   return {};
 }
