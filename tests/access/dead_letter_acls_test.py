@@ -48,6 +48,25 @@ class DeadLetterAcls(QueueCase):
         self.reject_one(self.log_in("worker"))
         self.await_moved()
 
+    def test_a_worker_cannot_show_a_topic_to_the_readers_of_the_dead_letters(self):
+        self.add_user("worker", "read topic scratch", "read group mail")
+        self.add_user("support", "read topic dead", "read topic jobs")
+        self.assertEqual(configure(self.root, {DEAD: "dead"}), 0)
+        self.reject_one(self.log_in("worker"), "scratch")
+        self.await_held("support may read topic dead but not topic scratch", "scratch")
+        self.http("PUT", "topics/scratch/groups/mail?dead=dead")
+        self.await_moved("scratch")
+
+    def test_nor_to_a_reader_who_is_denied_that_topic(self):
+        self.add_user("worker", "read group mail")
+        self.add_user("intern", "read topic jobs --deny")
+        self.acl("add", "* read topic *")
+        self.assertEqual(configure(self.root, {DEAD: "dead"}), 0)
+        self.reject_one(self.log_in("worker"))
+        self.await_held("intern may read topic dead but not topic jobs")
+        self.acl("add", "intern read topic dead --deny")
+        self.await_moved()
+
     def test_a_worker_cannot_write_through_a_topic_of_its_own(self):
         self.add_user("worker", "read,write topic scratch", "read group mail")
         self.assertEqual(configure(self.root, {DEAD: "dead"}), 0)

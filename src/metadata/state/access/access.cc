@@ -148,6 +148,27 @@ bool Access::allows_all(const Client& client, Operation operation, Resource reso
   return verdict.allowed && !verdict.denied;
 }
 
+std::string_view Access::find_reader_of_only(std::string_view copy, std::string_view source) const {
+  const auto is_about = [](const Acl& acl, std::string_view topic) {
+    return acl.resource == Resource::kTopic && covers(acl.operation, Operation::kRead) &&
+           (acl.prefixed ? topic.starts_with(acl.name) : acl.name == topic || acl.name == kAny);
+  };
+  // A reader of the copy who is denied the source may get the copy through any of its groups or names.
+  const bool has_shared_readers = std::ranges::any_of(acls, [&](const Acl& acl) {
+    return !acl.deny && is_about(acl, copy) && (acl.user == kAny || acl.user.starts_with(kGroupPrefix));
+  });
+  for (const Acl& acl : acls) {
+    if (!is_about(acl, acl.deny ? source : copy)) continue;
+    const std::string address = canonical_address(acl.host).value_or(acl.host);
+    const Client named{.user = acl.user, .address = address};
+    const auto reads = [&](std::string_view topic) { return allows(named, Operation::kRead, Resource::kTopic, topic); };
+    const bool may_read_copy = reads(copy) || (acl.deny && (has_shared_readers || acl.user.starts_with(kGroupPrefix)) &&
+                                               !denies(named, Operation::kRead, Resource::kTopic, copy));
+    if (may_read_copy && !reads(source)) return acl.user;
+  }
+  return {};
+}
+
 std::set<std::string, std::less<>> Access::anonymous_hosts() const {
   std::set<std::string, std::less<>> hosts;
   for (const Acl& acl : acls) {

@@ -85,6 +85,8 @@ class Access {
   bool allows_any(const Client& client, Operation operation, Resource resource) const;
   /// Whether the client may perform the operation on every resource of the kind, whatever its name.
   bool allows_all(const Client& client, Operation operation, Resource resource) const;
+  /// A user or group that may read the topic `copy`, but perhaps not the topic `source`; empty if there is none.
+  std::string_view find_reader_of_only(std::string_view copy, std::string_view source) const;
   /// The addresses from which an unauthenticated client may do at least something; kAny for all.
   std::set<std::string, std::less<>> anonymous_hosts() const;
   /// Somebody may administer the cluster, other than `except`.

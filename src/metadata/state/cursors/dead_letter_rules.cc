@@ -38,6 +38,16 @@ bool gains_write(const View& view, std::string_view topic, std::string_view dead
          !principal_may(view, subscriber, Operation::kWrite, dead_topic);
 }
 
+/// A group's config does not say for which topics its dead-letter topic is meant. So a member could bring in any topic
+/// that it may read, and fail its records. Returns who would see them without a right to. A member that may write to
+/// the dead-letter topic gains nothing by that.
+std::string_view exposed_to(const View& view, std::string_view topic, const QueueSettings& settings) {
+  if (!view.access() || !settings.subscriber) return {};
+  if (principal_may(view, *settings.subscriber, Operation::kWrite, settings.dead_topic)) return {};
+  const PartitionPtr dead = view.find_partition(settings.dead_topic);
+  return view.access()->find_reader_of_only(dead ? dead->topic->name : settings.dead_topic, topic);
+}
+
 }  // namespace
 
 bool principal_may(const View& view, const Principal& principal, Operation operation, std::string_view topic) {
@@ -77,6 +87,12 @@ Status check_dead_letters(const View& view, std::string_view topic, const QueueS
                 fmt::format("user {0} has brought topic {1} into the group and could write to it, but has no right to "
                             "write topic {2}{3}: grant it, or confirm dead={2} with QUEUE",
                             settings.subscriber->user, topic, dead, note_on_groups(*settings.subscriber)));
+  }
+  if (const std::string_view reader = exposed_to(view, topic, settings); !reader.empty()) {
+    return fail(ErrorCode::kNotAllowed,
+                fmt::format("{0} may read topic {2} but not topic {1}, which user {3} has brought into the group: "
+                            "if its records may go there, confirm dead={2} with QUEUE",
+                            reader, topic, dead, settings.subscriber->user));
   }
   return check_takes_dead_letters(view, dead);
 }
