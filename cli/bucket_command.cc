@@ -103,7 +103,9 @@ ExitStatus run_bucket(client::Connection& connection, BucketCommandOptions optio
 
 ExitStatus run_checkpoint(client::Connection& connection, const BucketCommandOptions& options) {
   const std::chrono::milliseconds wait = std::chrono::seconds(options.wait_seconds);
-  const auto reply = ask(connection, fmt::format("CHECKPOINT wait={}", wait.count()), wait);
+  const auto reply =
+      ask(connection, fmt::format("CHECKPOINT wait={}{}", wait.count(), options.is_only_writer ? " only_writer=1" : ""),
+          wait);
   if (!reply) return report(reply.error(), RequestKind::kOther, {});
   const std::size_t blank = reply->find(' ');
   if (options.json) {

@@ -17,6 +17,7 @@ struct BucketCommandOptions {
   bool newest_only = false;
   bool quick = false;
   bool json = false;
+  bool is_only_writer = false;
   std::uint32_t wait_seconds = protocol::CheckpointWait().ms / 1'000;
 };
 

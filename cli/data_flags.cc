@@ -17,7 +17,7 @@ void add_offline_commands(CLI::App& app, CommandLine& line) {
                                 "write the records of a data directory as lines of JSON, offline");
   exporting
       ->add_option("directory", line.exporting.directory,
-                   "a --data-dir of walrusd, a node_<id> in it, or a .log file of its quarantine")
+                   "a --data-dir of walrusd, a node_<id> in it, a folder in its topics, or a .log file")
       ->required();
   exporting->add_option("--topic", line.exporting.topic, "only this topic")->check(reject_empty);
   exporting->add_flag("--allow-missing", line.exporting.allow_missing,
@@ -35,6 +35,8 @@ void add_backup_commands(CLI::App& app, CommandLine& line) {
   auto* check = bucket->add_subcommand("check", "prove that every checkpoint can be restored; exit with 1 if not");
   auto* checkpoint = bucket->add_subcommand(
       "checkpoint", "have the cluster take a checkpoint now, and wait until it is complete; exit with 1 if it is not");
+  checkpoint->add_flag("--only-writer", line.bucket.is_only_writer,
+                       "confirm that no copy of the cluster uses the bucket, so that it may delete from a full one");
   checkpoint->add_option("--wait", line.bucket.wait_seconds, "seconds to wait at most (300)")
       ->transform(with_unit(Unit::kSeconds))
       ->check(CLI::Range(1U, protocol::CheckpointWait::kMaxMs / 1'000));

@@ -198,9 +198,9 @@ void Shard::open_text_side() {
           node_.backup_->restore(std::move(request), std::move(done));
         });
   });
-  router_->set_checkpointer([this](io::Duration timeout, auto done) {
-    node_.backup_loop_->post([this, timeout, done = io::on_loop(environment_.loop, std::move(done))]() mutable {
-      node_.backup_->checkpoint(timeout, std::move(done));
+  router_->set_checkpointer([this](protocol::CheckpointWait wait, auto done) {
+    node_.backup_loop_->post([this, wait, done = io::on_loop(environment_.loop, std::move(done))]() mutable {
+      node_.backup_->checkpoint({std::chrono::milliseconds(wait.ms), wait.is_only_writer}, std::move(done));
     });
   });
 }

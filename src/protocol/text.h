@@ -122,6 +122,7 @@ struct RestoreTime {
 struct CheckpointWait {
   static constexpr std::uint32_t kMaxMs = 86'400'000;
   std::uint32_t ms = 300'000;
+  bool is_only_writer = false;
 
   friend bool operator==(const CheckpointWait&, const CheckpointWait&) = default;
 };

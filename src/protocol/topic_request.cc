@@ -78,6 +78,11 @@ Result<Request> parse_checkpoint(Verb verb, std::string_view rest) {
   while (true) {
     WALRUS_ASSIGN(const auto option, take_option(rest));
     if (!option) return Request{.verb = verb, .arguments = wait};
+    if (option->name == "only_writer") {
+      WALRUS_ASSIGN(const std::uint64_t flag, number_of(*option, 0, 1));
+      wait.is_only_writer = flag == 1;
+      continue;
+    }
     if (option->name != "wait") return unknown_word(option->name);
     WALRUS_ASSIGN(wait.ms, number_of(*option, 1, CheckpointWait::kMaxMs));
   }

@@ -119,7 +119,7 @@ TextFlow call_bucket(const TopicRestorer& restorer, const Checkpointer& checkpoi
   if (!restorer) co_return call.audited<std::string>(fail(ErrorCode::kRefused, "this node has no --bucket"));
   co_return call.audited(co_await io::completion<Result<std::string>>([&](auto done) {
     if (request.verb == protocol::Verb::kCheckpoint) {
-      return checkpointer(std::chrono::milliseconds(request.get<protocol::CheckpointWait>().ms), std::move(done));
+      return checkpointer(request.get<protocol::CheckpointWait>(), std::move(done));
     }
     const admin::TopicChange change = api::change_from({}, protocol::parse_topic_configs(request.payload));
     restorer({.topic = std::string(request.topic),

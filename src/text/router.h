@@ -30,7 +30,8 @@ using ApiSource = std::function<void(access::Caller client, std::string request,
 /// Serves RESTORE. It is called on the shard's loop, and calls back there.
 using TopicRestorer = std::function<void(admin::TopicRestore, std::move_only_function<void(Result<std::string>)> done)>;
 /// Serves CHECKPOINT. It is called on the shard's loop, and calls back there.
-using Checkpointer = std::function<void(io::Duration timeout, std::move_only_function<void(Result<std::string>)> done)>;
+using Checkpointer =
+    std::function<void(protocol::CheckpointWait wait, std::move_only_function<void(Result<std::string>)> done)>;
 
 /// Serves SCRUB. It is called on the shard's loop, and calls back there.
 using ScrubStarter = std::function<void(io::Task started)>;

@@ -215,6 +215,10 @@ TEST(SimulatedFork, AFullBucketIsSweptAndItsUploadsAreEvicted) {
   ASSERT_TRUE(has_gone());
   site.order("ALTER t local.retention.ms=0");
   site.await_eviction("t");
+  site.cluster.world().run_for(60s);
+  EXPECT_TRUE(has_gone());
+  EXPECT_THAT(metadata::bucket_notices(*site.view()), Contains(HasSubstr("--only-writer")));
+  ask(site.cluster, NodeId(1), "CHECKPOINT wait=1000 only_writer=1");
   site.until([&] { return !has_gone(); }, "the sweep makes room");
   EXPECT_THAT(metadata::bucket_notices(*site.view()), Contains(HasSubstr("--bucket-keep-s")));
   site.expect_sound_bucket();

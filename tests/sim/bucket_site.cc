@@ -115,7 +115,7 @@ std::string BucketSite::restore_topic(const std::string& topic, std::int64_t at_
 std::string BucketSite::request_checkpoint(NodeId node, io::Duration timeout) {
   std::string reply;
   cluster.node(node)->backup().checkpoint(
-      timeout, [&](const Result<std::string>& result) { reply = result ? "OK" : result.error().message(); });
+      {timeout}, [&](const Result<std::string>& result) { reply = result ? "OK" : result.error().message(); });
   cluster.world().run_until([&] { return !reply.empty(); }, 2 * timeout + 10s);
   return reply;
 }

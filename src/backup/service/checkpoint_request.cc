@@ -4,6 +4,7 @@
 
 #include "backup/format/layout.h"
 #include "backup/service/missing_uploads.h"
+#include "metadata/state/backup/backup_claims.h"
 
 namespace walrus::backup {
 namespace {
@@ -16,7 +17,8 @@ constexpr auto kOutageTimeout = std::chrono::seconds(15);
 io::Flow<Result<std::string>> await_checkpoint(const Context& context, io::TimePoint deadline) {
   metadata::ChangeBackup change;
   change.set_request_checkpoint(true);
-  io::TimePoint reached = context.loop.now();
+  const io::TimePoint began = context.loop.now();
+  io::TimePoint reached = began;
   WALRUS_CO_ASSIGN(const metadata::Version requested, co_await context.propose(change));
   for (;; co_await io::delay(context.loop, kRequestPoll)) {
     const metadata::ViewPtr view = context.metadata.view();
@@ -26,6 +28,12 @@ io::Flow<Result<std::string>> await_checkpoint(const Context& context, io::TimeP
     }
     const io::TimePoint now = context.loop.now();
     const std::string error = metadata::bucket_error(*view);
+    if (metadata::deletion_needs_consent(*view) && metadata::bucket_is_usable(*view) && now - began >= kOutageTimeout) {
+      co_return fail(
+          ErrorCode::kUnavailable,
+          "no checkpoint can be taken: the bucket takes no writes. If it is full and no copy of this cluster "
+          "uses it, --only-writer lets the cluster delete what has expired");
+    }
     if (error.empty() || metadata::bucket_is_usable(*view)) reached = now;
     if (now - reached >= kOutageTimeout) {
       co_return fail(ErrorCode::kUnavailable, "no checkpoint can be taken: " + error);
@@ -40,12 +48,17 @@ io::Flow<Result<std::string>> await_checkpoint(const Context& context, io::TimeP
 
 }  // namespace
 
-io::Flow<Result<std::string>> request_checkpoint(const Context& context, io::Duration timeout) {
+io::Flow<Result<std::string>> request_checkpoint(const Context& context, CheckpointRequest request) {
   if (context.options.only_reads) co_return fail(ErrorCode::kRefused, "a test copy never writes to the bucket");
   if (context.metadata.view()->backup().state.drill()) {
     co_return fail(ErrorCode::kRefused, "this is a drill, which never writes to the bucket");
   }
-  const io::TimePoint deadline = context.loop.now() + timeout;
+  const io::TimePoint deadline = context.loop.now() + request.timeout;
+  if (request.is_only_writer && context.metadata.view()->has(metadata::Feature::kOnlyWriterConsent)) {
+    metadata::ChangeBackup change;
+    change.set_only_writer(true);
+    WALRUS_CO_TRY(co_await context.propose(change));
+  }
   for (;; co_await io::delay(context.loop, kSearchPause)) {
     WALRUS_CO_ASSIGN(std::string text, co_await await_checkpoint(context, deadline));
     const Status found = co_await expect_all_uploads(context, deadline);

@@ -11,7 +11,12 @@
 
 namespace walrus::backup {
 
+struct CheckpointRequest {
+  io::Duration timeout;
+  bool is_only_writer = false;  ///< the operator says that no copy of the cluster uses the bucket (backup_claims.h)
+};
+
 /// Gives the timeline and the recovery point, as text.
-io::Flow<Result<std::string>> request_checkpoint(const Context& context, io::Duration timeout);
+io::Flow<Result<std::string>> request_checkpoint(const Context& context, CheckpointRequest request);
 
 }  // namespace walrus::backup

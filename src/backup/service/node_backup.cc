@@ -21,6 +21,7 @@ namespace {
 constexpr auto kNodePoll = std::chrono::milliseconds(200);
 constexpr io::Duration kRetryPause = std::chrono::seconds(10);
 constexpr io::Duration kMaxSweepPause = std::chrono::hours(3);
+constexpr io::Duration kConsentPoll = std::chrono::seconds(5);
 constexpr int kSweepsPerWindow = 24;
 constexpr std::size_t kMaxReportedErrorBytes = 1'024;
 constexpr io::Duration kRecallPause = std::chrono::seconds(2);
@@ -244,11 +245,15 @@ io::Flow<> NodeBackup::keep_sweeping() {
       continue;
     }
     const Timeline timeline = context_.metadata.view()->backup().state.timeline();
+    const metadata::Version consent = context_.metadata.view()->backup().state.only_writer();
     Status swept = co_await watch_.await_rivals(timeline);
     if (swept && !may_write(*context_.metadata.view())) continue;
     if (swept) swept = co_await sweep(context_, deleted);
     note("sweep", timeline, swept);
-    if (swept) co_await io::delay(context_.loop, std::min(context_.options.keep / kSweepsPerWindow, kMaxSweepPause));
+    const io::TimePoint next = context_.loop.now() + std::min(context_.options.keep / kSweepsPerWindow, kMaxSweepPause);
+    while (swept && context_.loop.now() < next && context_.metadata.view()->backup().state.only_writer() == consent) {
+      co_await io::delay(context_.loop, std::min(next - context_.loop.now(), kConsentPoll));
+    }
   }
 }
 
@@ -267,9 +272,9 @@ void NodeBackup::restore(TopicRestore request, TextDone done) {
   restoring_.start(respond(restore_topic(context_, std::move(request)), std::move(done)));
 }
 
-void NodeBackup::checkpoint(io::Duration timeout, TextDone done) {
+void NodeBackup::checkpoint(CheckpointRequest asked, TextDone done) {
   for (io::RunningFlow& request : checkpoint_requests_) {
-    if (!request.in_flight()) return request.start(respond(request_checkpoint(context_, timeout), std::move(done)));
+    if (!request.in_flight()) return request.start(respond(request_checkpoint(context_, asked), std::move(done)));
   }
   done(fail(ErrorCode::kOverloaded, "too many clients wait for a checkpoint"));
 }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "backup/format/layout.h"
+#include "backup/service/checkpoint_request.h"
 #include "backup/service/context.h"
 #include "backup/service/rival_watch.h"
 #include "backup/service/topic_restore.h"
@@ -29,7 +30,7 @@ class NodeBackup {
   /// One at a time; kOverloaded otherwise.
   void restore(TopicRestore request, TextDone done);
   /// See checkpoint_request.h. A few at a time; kOverloaded otherwise.
-  void checkpoint(io::Duration timeout, TextDone done);
+  void checkpoint(CheckpointRequest asked, TextDone done);
 
  private:
   bool coordinates(const metadata::View& view) const;

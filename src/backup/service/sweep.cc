@@ -75,6 +75,7 @@ class Sweep {
         timeline_(view_->backup().state.timeline()) {}
 
   io::Flow<Status> run() {
+    if (metadata::deletion_needs_consent(*view_)) co_return Status();
     WALRUS_CO_TRY(co_await look_for_holds());
     WALRUS_CO_ASSIGN(const bool has_checkpoint, co_await expire());
     if (!has_checkpoint) co_return Status();

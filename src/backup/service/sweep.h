@@ -2,7 +2,7 @@
 // their upload can never be recorded after it. Dead objects stay dead, so a late or repeated deletion does no harm.
 // Keys that Walrus does not write are left alone, and so is everything while another timeline has a hold. The sweep
 // deletes only after a claim (claim.h), so its proof is valid for whoever continues the timeline. While no claim can be
-// written, it deletes after a listing of the claims.
+// written, it deletes after a listing of the claims, and only with an operator's consent.
 //
 // A full bucket takes no checkpoint that could prove a deleted topic dead. So while claims are stuck and only the last
 // complete checkpoint is left, the sweep deletes the objects of partitions that have been deleted for the whole window

@@ -152,7 +152,8 @@ std::string write_out(const protocol::Request& request) {
                   : " at=" + std::to_string(request.get<protocol::RestoreTime>().ms)) +
              (request.name.empty() ? "" : " as=" + std::string(request.name));
     case protocol::Verb::kCheckpoint:
-      return "CHECKPOINT wait=" + std::to_string(request.get<protocol::CheckpointWait>().ms);
+      return "CHECKPOINT wait=" + std::to_string(request.get<protocol::CheckpointWait>().ms) +
+             (request.get<protocol::CheckpointWait>().is_only_writer ? " only_writer=1" : "");
     case protocol::Verb::kDelete:
       return "DELETE " + topic + (request.get<protocol::DeleteOptions>().skips_backup ? " no-backup" : "");
     case protocol::Verb::kCreate:

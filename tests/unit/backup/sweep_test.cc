@@ -81,6 +81,9 @@ class BucketSweep : public BackedUpCluster {
       command.mutable_change_backup()->set_unrivalled(cluster_.view()->version());
     });
   }
+  void consent() {
+    apply([](metadata::Command& command) { command.mutable_change_backup()->set_only_writer(true); });
+  }
 
   metadata::Upload uploaded_;
   std::string first_;
@@ -184,6 +187,22 @@ TEST_F(BucketSweep, HasATailUploadedAgainWhoseSharedObjectIsMissing) {
   EXPECT_EQ(partition()->last().uploaded_end(), Offset(10));
 }
 
+TEST_F(BucketSweep, OfAFullBucketWaitsForConsentThatWasGivenSinceItFilled) {
+  consent();
+  fill_the_bucket();
+  delete_topic();
+  const auto sweep_for_three_windows = [this] {
+    for (int i = 0; i < 3; ++i) {
+      EXPECT_TRUE(run());
+      world_.run_for(std::chrono::milliseconds(kKeepMs));
+    }
+    return objects_of(uploaded_);
+  };
+  EXPECT_EQ(sweep_for_three_windows(), 2);
+  consent();
+  EXPECT_EQ(sweep_for_three_windows(), 0);
+}
+
 TEST_F(BucketSweep, OfAFullBucketDeletesOnlyATopicThatHasBeenDeletedForTheWindow) {
   const auto sweep_after_the_window = [this] {
     world_.run_for(std::chrono::milliseconds(kKeepMs));
@@ -191,6 +210,7 @@ TEST_F(BucketSweep, OfAFullBucketDeletesOnlyATopicThatHasBeenDeletedForTheWindow
     return objects_of(uploaded_);
   };
   fill_the_bucket();
+  consent();
   EXPECT_EQ(sweep_after_the_window() + sweep_after_the_window(), 4);
   delete_topic();
   EXPECT_EQ(sweep_after_the_window(), 2);

@@ -21,6 +21,13 @@ inline bool claim_is_stuck(const BackupState& state) {
   return claim_in_flight(state) && state.unrivalled() >= state.claim().index();
 }
 
+/// Without a claim, a copy of the cluster would not notice this one. So nothing may be deleted until an operator says
+/// that there is no copy. That word holds until the next claim.
+inline bool deletion_needs_consent(const View& view) {
+  const BackupState& state = view.backup().state;
+  return view.has(Feature::kOnlyWriterConsent) && claim_is_stuck(state) && state.only_writer() < state.claim().index();
+}
+
 /// A random number other than 0. It differs even between two processes that were resumed from one image of their
 /// memory.
 std::uint64_t unique_random(io::Loop& loop);

@@ -22,9 +22,13 @@ std::vector<std::string> bucket_notices(const View& view) {
   std::vector<std::string> notices;
   if (state.has_fork()) notices.push_back(fork_notice(state.fork(), state.timeline()));
   if (claim_is_stuck(state) && bucket_is_usable(view)) {
-    notices.emplace_back(
+    notices.push_back(fmt::format(
         "The bucket can be read but takes no writes, so nothing new is backed up. If it is full, give it more room, or "
-        "delete topics and lower --bucket-keep-s on all nodes.");
+        "delete topics and lower --bucket-keep-s on all nodes.{}",
+        deletion_needs_consent(view)
+            ? " Nothing is deleted from it until you confirm that no copy of this cluster uses "
+              "it, with `walrus-cli bucket checkpoint --only-writer`."
+            : ""));
   }
   for (const std::string& hold : state.holds()) {
     notices.push_back(

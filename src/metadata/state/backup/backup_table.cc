@@ -317,6 +317,9 @@ Status change_backup(Draft& draft, Version index, const ChangeBackup& command) {
     case ChangeBackup::kWatchMs:
       draft.backup_for_writing().state.set_watch_ms(command.watch_ms());
       return {};
+    case ChangeBackup::kOnlyWriter:
+      draft.backup_for_writing().state.set_only_writer(index);
+      return {};
     case ChangeBackup::kUnrivalled:
       draft.backup_for_writing().state.set_unrivalled(
           std::max(draft.backup().state.unrivalled(), command.unrivalled()));
