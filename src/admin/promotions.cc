@@ -86,6 +86,7 @@ PromotionRecord::Topic entry_of(const metadata::View& view, const metadata::Topi
   }
   const std::string problem = describe_mirrored(view, topic, now_ms).problem;
   if (const metadata::ReversalPtr reversal = metadata::find_mirror(view, topic.mirror)->reversals.get(topic.id)) {
+    entry.set_unfinished_reversal(reversal->source_promotion());
     const std::string& set_aside = reversal->set_aside_name();
     entry.add_warnings(
         std::string(kUnfinishedReversal) +
@@ -110,8 +111,10 @@ Verified as_last_reported(const metadata::View& view, const metadata::MirrorInfo
                      seconds_since(mirror.topics_ms, now_ms)));
   }
   const std::int64_t listed_s = mirror.topics_ms == 0 ? 0 : seconds_since(mirror.topics_ms, now_ms);
-  warn(fmt::format("changes of configs in the last {} s may be missing: check each retention and cleanup.policy now",
-                   listed_s + seconds_since(0, mirror.config.refresh_ms())));
+  warn(
+      fmt::format("changes of configs in the last {} s may be missing: check each retention and cleanup.policy now. "
+                  "Retention and compaction wait for an hour, or until topic alter sets a config of the topic",
+                  listed_s + seconds_since(0, mirror.config.refresh_ms())));
   warn("partitions end independently, so a transaction may be present in only some of them");
   warn("groups go on from the offsets that were last copied, and may read records again");
   return known;
@@ -139,8 +142,7 @@ void add_warnings(const PromotionRecord& record, const PromotionRecord::Topic& t
   for (int i = 0; i < topic.cuts_size(); ++i) {
     behind += topic.source_ends(i) - std::min(topic.source_ends(i), topic.cuts(i));
   }
-  const auto is_of_reversal = [](const std::string& warning) { return warning.starts_with(kUnfinishedReversal); };
-  if (std::ranges::any_of(topic.warnings(), is_of_reversal)) {
+  if (topic.unfinished_reversal() != 0) {
     // The topic was never a copy, so it has no lag.
   } else if (record.forced()) {
     const std::string lag = topic.never_copied() ? "has partitions that were never copied"

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "controller/deletion/retention.h"
 #include "metadata/state/backup/saved_deletions.h"
 #include "metadata/state/mirrors/mirrors.h"
 #include "metadata/state/partitions/compaction.h"
@@ -31,6 +32,7 @@ std::optional<DuePass> due_pass(const metadata::View& view, const metadata::Part
                                 const PassedTime& time) {
   const metadata::Cleaning& cleaning = *partition.cleaning;
   if (partition.segments.size() == 1 || pauses_after_failure(cleaning, time)) return std::nullopt;
+  if (awaits_confirmed_configs(view, *partition.topic, time)) return std::nullopt;
   const metadata::EffectiveConfigs& configs = partition.topic->effective;
   const Offset limit = metadata::cleanable_end(view, partition);
   const metadata::Version sealed_by = metadata::compaction_limit(view, partition);

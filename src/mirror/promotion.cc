@@ -92,7 +92,9 @@ io::Flow<Status> propose_promotion(Context& context, const PromotionRecord& reco
     *promote.mutable_record() = head;
     for (std::size_t bytes = 0; next != record.topics().end() && bytes < kPromotedBytesPerCommand; ++next) {
       promote.add_topic_ids(next->id());
-      bytes += (*promote.mutable_record()->add_topics() = *next).ByteSizeLong();
+      PromotionRecord::Topic& entry = *promote.mutable_record()->add_topics() = *next;
+      entry.clear_unfinished_reversal();  // the state machine sets it, if the reversal is still unfinished then
+      bytes += entry.ByteSizeLong();
     }
     const PromotionRecord promoted = promote.record();
     if (!is_recorded) promote.clear_record();

@@ -46,7 +46,7 @@ class ReversalStep {
     Status outcome;
     if (!reversal_.has_ends() || (reversal_.set_aside_id() != 0 && !set_aside)) {
       outcome = co_await create_set_aside();
-    } else if (!set_aside || is_complete(*set_aside)) {
+    } else if (!set_aside || metadata::is_set_aside_complete(*view_, *mirror_, *set_aside)) {
       outcome = co_await truncate();
     }
     std::string problem(metadata::kReversingProblem);
@@ -70,13 +70,6 @@ class ReversalStep {
     *command.mutable_change_mirror()->mutable_reverse() = std::move(step);
     WALRUS_CO_TRY(co_await metadata::await_proposal(context_.metadata, std::move(command)));
     co_return Status();
-  }
-
-  bool is_complete(const metadata::TopicInfo& set_aside) const {
-    for (std::uint32_t i = 0; i < set_aside.partitions; ++i) {
-      if (!mirror_->partitions.get(view_->find_partition(set_aside, i)->id)->caught_up()) return false;
-    }
-    return true;
   }
 
   /// Reads at least one batch. The batches are as stored, so aborted ones keep their records.
@@ -131,7 +124,7 @@ class ReversalStep {
     for (const metadata::PartitionPtr& partition : partitions_) {
       const Offset end = ends[partition->index];
       const metadata::SegmentInfo& last = partition->last();
-      if (end <= Offset(plan_of(*partition).cut()) || (last.base == end && last.epoch.value() > reversal_.began())) {
+      if (end <= Offset(plan_of(*partition).cut()) || metadata::has_sealed_end(*partition, reversal_, end)) {
         continue;
       }
       are_sealed = false;

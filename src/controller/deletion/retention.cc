@@ -5,6 +5,7 @@
 #include "metadata/state/backup/backup.h"
 #include "metadata/state/backup/saved_deletions.h"
 #include "metadata/state/mirrors/mirrors.h"
+#include "metadata/state/nodes/full_disks.h"
 
 namespace walrus::controller {
 namespace {
@@ -38,7 +39,7 @@ struct DueRecords {
 };
 
 DueRecords find_due(const metadata::View& view, const metadata::PartitionInfo& partition, const PassedTime& time) {
-  if (partition.topic->options.retains_all()) return {};
+  if (partition.topic->options.retains_all() || awaits_confirmed_configs(view, *partition.topic, time)) return {};
   const bool must_be_saved = metadata::retention_awaits_checkpoints(view, *partition.topic);
   const Offset limit = metadata::retention_limit(view, partition);
   const auto evicted = partition.segments.evicted();
@@ -83,6 +84,11 @@ metadata::Command trim_command(const metadata::PartitionInfo& partition, Offset 
 }
 
 }  // namespace
+
+bool awaits_confirmed_configs(const metadata::View& view, const metadata::TopicInfo& topic, const PassedTime& time) {
+  return metadata::has_unconfirmed_configs(view, topic) &&
+         time.ms_since(topic.options_version) < metadata::kUnconfirmedConfigsMs && !metadata::any_disk_is_full(view);
+}
 
 std::optional<metadata::Command> plan_trim(const metadata::View& view, const metadata::PartitionInfo& partition,
                                            const PassedTime& time) {

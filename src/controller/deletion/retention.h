@@ -19,6 +19,10 @@
 
 namespace walrus::controller {
 
+/// After a forced promotion, neither retention nor compaction deletes by configs that may be outdated. They wait until
+/// somebody sets a config, for an hour at most, and not while a disk is full.
+bool awaits_confirmed_configs(const metadata::View& view, const metadata::TopicInfo& topic, const PassedTime& time);
+
 /// A TrimTopic, if the partition keeps too much.
 std::optional<metadata::Command> plan_trim(const metadata::View& view, const metadata::PartitionInfo& partition,
                                            const PassedTime& time);

@@ -23,6 +23,9 @@ class RetentionTest : public testing::Test {
     create.mutable_create_topic()->set_name("t");
     *create.mutable_create_topic()->mutable_settings() = std::move(settings);
     ASSERT_TRUE(cluster_.apply(create).status);
+    roll(segments, first_ms, records);
+  }
+  void roll(int segments, std::int64_t first_ms, std::uint64_t records) {
     for (int i = 0; i < segments; ++i) {
       metadata::Command roll;
       auto& seal = *roll.mutable_seal_and_open();
@@ -70,6 +73,38 @@ class RetentionTest : public testing::Test {
   std::int64_t wall_ms_ = kNow;
   bool watching_ = true;  // the node runs
 };
+
+class RetentionAfterAForcedPromotion : public RetentionTest {
+ protected:
+  RetentionAfterAForcedPromotion() {
+    cluster_.add_node(NodeId(1));
+    cluster_.raise_level();
+    metadata::Command mirror;
+    mirror.mutable_change_mirror()->set_name("east");
+    mirror.mutable_change_mirror()->mutable_configure();
+    EXPECT_TRUE(cluster_.apply(mirror).status);
+    metadata::Command copy;
+    copy.mutable_set_partitions()->set_name("t");
+    copy.mutable_set_partitions()->set_count(1);
+    copy.mutable_set_partitions()->mutable_settings()->set_retention_ms(250);
+    copy.mutable_set_partitions()->mutable_mirrored()->set_mirror("east");
+    copy.mutable_set_partitions()->mutable_mirrored()->add_starts(0);
+    EXPECT_TRUE(cluster_.apply(copy).status);
+    auto& promote = *mirror.mutable_change_mirror()->mutable_promote();
+    promote.add_topic_ids(topic()->id.value());
+    promote.mutable_record()->set_forced(true);
+    promote.mutable_record()->add_topics()->set_id(topic()->id.value());
+    EXPECT_TRUE(cluster_.apply(mirror).status);
+    roll(5, kNow, 10);
+  }
+};
+
+TEST_F(RetentionAfterAForcedPromotion, WaitsForAnHour) {
+  for (int second = 0; second < 3'590; ++second) pass(1s);
+  EXPECT_EQ(left(), 6u);
+  for (int second = 0; second < 300; ++second) pass(1s);
+  EXPECT_EQ(left(), 1u);
+}
 
 TEST_F(RetentionTest, WithoutABoundEverythingStays) {
   make({}, 5, 1);

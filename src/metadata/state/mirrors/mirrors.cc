@@ -59,6 +59,13 @@ std::set<std::string> copied_groups(const View& view, const std::vector<TopicPtr
   return copied;
 }
 
+bool is_set_aside_complete(const View& view, const MirrorInfo& mirror, const TopicInfo& set_aside) {
+  for (std::uint32_t i = 0; i < set_aside.partitions; ++i) {
+    if (!mirror.partitions.get(view.find_partition(set_aside, i)->id)->caught_up()) return false;
+  }
+  return true;
+}
+
 Offset retention_limit(const View& view, const PartitionInfo& partition) {
   const MirrorProgressPtr progress = find_progress(view, partition);
   return Offset(progress ? progress->source_start() : UINT64_MAX);
@@ -68,6 +75,12 @@ Version compaction_limit(const View& view, const PartitionInfo& partition) {
   const MirrorPtr mirror = find_mirror(view, partition.topic->mirror);
   if (mirror && mirror->reversals.contains(partition.topic->id)) return 0;
   return mirror && view.has(Feature::kPromotions) ? mirror->configs_read_after : view.version();
+}
+
+bool has_unconfirmed_configs(const View& view, const TopicInfo& topic) {
+  if (!topic.mirror.empty() || view.mirrors().last_promotions.get(topic.id) != topic.options_version) return false;
+  const PromotionPtr record = view.mirrors().promotions.get(topic.options_version);
+  return record && record->forced();
 }
 
 Error wrong_writer(const TopicInfo& topic) {

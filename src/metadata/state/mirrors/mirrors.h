@@ -71,6 +71,13 @@ std::vector<TopicPtr> topics_of(const View& view, const MirrorInfo& mirror);
 inline bool has_extra_records(const Reversal::Partition& partition) { return partition.former_end() > partition.cut(); }
 /// The topic that is being filled with the reversal's extra records. Null if there is none, or it is gone.
 TopicPtr find_set_aside(const View& view, const MirrorInfo& mirror, const Reversal& reversal);
+/// That topic has all the extra records.
+bool is_set_aside_complete(const View& view, const MirrorInfo& mirror, const TopicInfo& set_aside);
+/// The records before `end` are in sealed segments, and no leader from before the reversal can add more.
+inline bool has_sealed_end(const PartitionInfo& partition, const Reversal& reversal, Offset end) {
+  const SegmentInfo& last = partition.last();
+  return last.state == SegmentState::kOpen && last.base == end && last.epoch.value() > reversal.began();
+}
 /// Some mirror has copied the ACL, so it is not the cluster's own.
 bool is_copied_acl(const View& view, const Acl& acl);
 /// The groups that have an offset which the mirror has copied, in one of these topics.
@@ -80,6 +87,12 @@ std::set<std::string> copied_groups(const View& view, const std::vector<TopicPtr
 Offset retention_limit(const View& view, const PartitionInfo& partition);
 /// Compaction takes no segment that was sealed after this version: the source may have stopped compacting since.
 Version compaction_limit(const View& view, const PartitionInfo& partition);
+
+/// How long retention and compaction wait after a forced promotion, unless the topic's configs are confirmed.
+inline constexpr std::uint64_t kUnconfirmedConfigsMs = 3'600'000;
+/// The topic was promoted by force, and its configs have not been set since. The source's last changes of them may be
+/// missing. TopicInfo::options_version is then that of the promotion.
+bool has_unconfirmed_configs(const View& view, const TopicInfo& topic);
 
 /// kRefused, for a client that writes to a mirrored topic, or a mirror that writes to a topic that it does not mirror.
 Error wrong_writer(const TopicInfo& topic);

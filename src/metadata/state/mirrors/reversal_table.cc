@@ -96,11 +96,7 @@ Status begin_reversal(Draft& draft, Version index, const std::string& name, cons
 
 /// The open segment is empty, and since it was opened after the reversal began, no client has appended to it.
 Status check_sealed_end(const PartitionInfo& partition, const Reversal& reversal, const Reversal::Partition& plan) {
-  const SegmentInfo& last = partition.last();
-  if (last.state == SegmentState::kOpen && last.base == Offset(plan.former_end()) &&
-      last.epoch.value() > reversal.began()) {
-    return {};
-  }
+  if (has_sealed_end(partition, reversal, Offset(plan.former_end()))) return {};
   return fail(ErrorCode::kConflict, fmt::format("the extra records of partition {} are not sealed", partition.index));
 }
 
@@ -169,11 +165,9 @@ Status set_aside(Draft& draft, Version index, const TopicInfo& topic, const Reve
 Status check_all_set_aside(const Draft& draft, const MirrorInfo& mirror, const Reversal& reversal) {
   if (reversal.set_aside_id() == 0) return {};
   const TopicPtr topic = find_set_aside(draft, mirror, reversal);
-  for (std::uint32_t i = 0; topic && i < topic->partitions; ++i) {
-    if (mirror.partitions.get(draft.find_partition(*topic, i)->id)->caught_up()) continue;
-    return fail(ErrorCode::kConflict, "the extra records are still being set aside");
-  }
-  return topic ? Status() : fail(ErrorCode::kConflict, "the topic with the extra records is gone");
+  if (!topic) return fail(ErrorCode::kConflict, "the topic with the extra records is gone");
+  if (is_set_aside_complete(draft, mirror, *topic)) return {};
+  return fail(ErrorCode::kConflict, "the extra records are still being set aside");
 }
 
 /// The next open segment of each partition that is to be truncated, by the partition's index.
