@@ -77,7 +77,7 @@ void Server::on_cluster_id(const Uuid& cluster_id) {
 
 void Server::on_refused(const net::PeerRefusal& refusal) {
   const bool joins_there = std::ranges::find(config_.join, refusal.address) != config_.join.end();
-  if (joins_there && refusal.error.detail == net::kReachedItself) return;  // all nodes may have the same list
+  if (joins_there && refusal.reached_itself) return;  // all nodes may have the same list
   const bool asked_to_join = joins_there && refusal.foreign_cluster;
   const std::string reason = refusal.address + ": " + refusal.error.detail;
   if (refusal.own_fault) {

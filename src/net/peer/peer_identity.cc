@@ -82,7 +82,7 @@ Status check_introduction(const PeerIdentity& self, const PeerIntroduction& intr
   if (caller.test_copy != self.test_copy) return other_copy_error(caller.test_copy, self.test_copy);
   if (caller.boot_id == self.boot_id) {
     // A node that waits to join may call its own address; the reply then says that it is waiting.
-    return introduction.guest() ? Status{} : fail(ErrorCode::kConflict, kReachedItself);
+    return introduction.guest() ? Status{} : fail(ErrorCode::kConflict, "the node has reached itself");
   }
   if (!caller.cluster_id.is_nil() && !self.cluster_id.is_nil() && caller.cluster_id != self.cluster_id) {
     return fail(ErrorCode::kIdentityRefused,

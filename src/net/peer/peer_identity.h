@@ -13,8 +13,6 @@ namespace walrus::net {
 
 inline constexpr std::uint32_t kPeerFormatVersion = 1;
 inline constexpr std::uint32_t kOldestPeerFormatVersion = 1;
-/// The error detail with which a node refuses a connection from itself.
-inline constexpr const char* kReachedItself = "the node has reached itself";
 
 struct PeerIdentity {
   Uuid cluster_id;  ///< nil while the node is not part of a cluster

@@ -40,6 +40,7 @@ struct PeerRefusal {
   Error error;
   bool own_fault = false;
   bool foreign_cluster = false;
+  bool reached_itself = false;
 };
 
 /// What the links of one transport share.
