@@ -15,7 +15,6 @@ io::Flow<Result<T>> query_leader(const QueueContext& context, std::string partit
   const auto ask = [&](const metadata::PartitionInfo& current) {
     return io::completion<Result<T>>([&](auto done) { (context.leader.*query)(current, std::move(done)); });
   };
-  WALRUS_CO_TRY(co_await await_partition(context, partition));  // the error of its barrier is not about a leader
   auto result = co_await ask_leader<T>(context, partition, Retry::kIdempotentRequest, limits::kLeaderWaitTimeout, ask);
   if (!result && may_retry(Retry::kIdempotentRequest, result.error().code)) co_return fail(no_leader_in_time());
   co_return result;
@@ -24,7 +23,8 @@ io::Flow<Result<T>> query_leader(const QueueContext& context, std::string partit
 }  // namespace
 
 io::Flow<Result<leader::PartitionState>> query_state(const QueueContext& context, std::string partition) {
-  return query_leader<leader::PartitionState>(context, std::move(partition), &leader::LeaderClient::state);
+  WALRUS_CO_TRY(co_await await_partition(context, partition));  // the error of its barrier is not about a leader
+  co_return co_await query_leader<leader::PartitionState>(context, std::move(partition), &leader::LeaderClient::state);
 }
 
 io::Flow<Result<Offset>> fence_partition(const QueueContext& context, std::string partition, std::uint64_t token) {
