@@ -158,7 +158,7 @@ void WalWriter::drain(io::Task task) {
   eraser_.stop();
   hang_.stop();
   fail_stalled();
-  drained_tasks_.push_back(std::move(task));
+  drained_tasks_.push_back([this, task = std::move(task)]() mutable { witness_.stop(std::move(task)); });
   post_start();
 }
 

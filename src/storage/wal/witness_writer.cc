@@ -53,6 +53,12 @@ void WitnessWriter::write_now() {
   if (!writing_) note_outcome(file_.write(encode()));
 }
 
+void WitnessWriter::stop(io::Task done) {
+  stopped_ = true;
+  if (!writing_) return done();
+  on_stopped_ = std::move(done);
+}
+
 void WitnessWriter::flush(io::Task done) {
   if (!file_.is_open() || (!timer_.armed() && !writing_)) return done();
   flushes_.push_back(std::move(done));
@@ -70,6 +76,7 @@ void WitnessWriter::write_later() {
 }
 
 void WitnessWriter::write_soon() {
+  if (stopped_ && flushes_.empty()) return;
   write_again_ = writing_;
   if (writing_ || !file_.is_open()) return;
   timer_.cancel();
@@ -79,6 +86,7 @@ void WitnessWriter::write_soon() {
     note_outcome(written);
     if (write_again_) write_soon();
     for (io::Task& done : flushes) done();
+    if (!writing_ && on_stopped_) std::exchange(on_stopped_, {})();
   });
 }
 

@@ -36,6 +36,8 @@ class WitnessWriter {
 
   /// Blocking; for opening and closing the WAL. Does nothing while another write is in flight.
   void write_now();
+  /// From now on only write_now() writes. `done` runs when no other write is in flight, perhaps at once.
+  void stop(io::Task done);
   /// Writes at once what would have been written within a second. `done` runs when that write has ended.
   void flush(io::Task done);
   /// Blocking. Writes the file anew, in case it is damaged or gone.
@@ -55,6 +57,8 @@ class WitnessWriter {
   bool writing_ = false;
   bool write_again_ = false;       // when the write in flight is done
   std::vector<io::Task> flushes_;  // callbacks of flush() that wait for the next write
+  bool stopped_ = false;
+  io::Task on_stopped_;
   bool warned_ = false;
   io::Timer timer_;
 };

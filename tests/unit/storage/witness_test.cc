@@ -77,6 +77,19 @@ TEST(Witness, AnOlderFileOfAShardsPromisesIsNoticedAndAnOlderWitnessIsNoDamage) 
   }
 }
 
+TEST(Witness, HasTheLastCheckpointAlsoIfItWasBeingWrittenAtTheClose) {
+  for (int step = 0; step < 200; ++step) {
+    SimStore store(63);
+    ASSERT_TRUE(store.open());
+    ASSERT_TRUE(append(store.segment(), {"a record"}));
+    ASSERT_TRUE(store.wait_durable(store.segment()));
+    store.world.run_for(997ms + step * 20us);  // the witness is written a second after a change
+    ASSERT_TRUE(store.close());
+    const std::string stored = store.disk->read_file(layout::wal_checkpoint(layout::wal_directory(kNode, 0))).value();
+    EXPECT_EQ(wal::encode_checkpoint(wal::read_witness(*store.disk, kNode, 0).value()->checkpoint), stored) << step;
+  }
+}
+
 TEST(LengthsFormat, HasItsGoldenBytesAndNoticesEachFlippedBit) {
   const LengthTable table{{kFirst, 1'000}, {kSecond, 0}};
   const std::string bytes = encode_lengths(table);
