@@ -228,6 +228,17 @@ TEST(SimulatedFork, AFullBucketIsSweptAndItsUploadsAreEvicted) {
   site.expect_written("t");
 }
 
+TEST(SimulatedFork, CheckpointsExpireWhileLaterOnesWaitForTheirUploadsInVain) {
+  BucketSite site(12, 1, 300s);
+  site.order("REGISTER t segment_entries=1");
+  site.await_checkpoint();
+  refuse_writes(site);
+  site.fill("t", kTieredRecords);
+  const std::uint64_t passed_ms = site.view()->backup().state.passed_ms();
+  site.cluster.world().run_for(400s);
+  EXPECT_GT(site.view()->backup().state.passed_ms(), passed_ms + 300'000);
+}
+
 TEST(SimulatedFork, AFullBucketIsNotSweptByOneWhoHasARivalThere) {
   BucketSite later(13, 1, 10s);
   later.order("REGISTER t segment_entries=1");

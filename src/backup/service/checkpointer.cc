@@ -143,16 +143,17 @@ io::Flow<Status> complete_checkpoint(const Context& context, metadata::Version v
 
 }  // namespace
 
-io::Flow<Status> take_checkpoint(const Context& context, metadata::Version previous, io::Duration passed) {
+io::Flow<Status> take_checkpoint(const Context& context, metadata::Version& last, io::Duration passed) {
   const metadata::ViewPtr view = context.metadata.view();
   if (const metadata::BackupState& state = view->backup().state; state.claim().number() < kClaimsWithListing) {
     WALRUS_CO_TRY(co_await expect_own_checkpoints(context, state.timeline()));
   }
   const std::int64_t began_ms = context.loop.wall_ms();
   metadata::ChangeBackup change;
-  change.mutable_begin_checkpoint()->set_previous(previous);
+  change.mutable_begin_checkpoint()->set_previous(last);
   change.mutable_begin_checkpoint()->set_passed_ms(static_cast<std::uint64_t>(passed / std::chrono::milliseconds(1)));
   WALRUS_CO_ASSIGN(const metadata::Version version, co_await context.propose(change));
+  last = version;
   const Status completed = co_await complete_checkpoint(context, version, began_ms);
   change.mutable_end_checkpoint()->set_checkpoint(version);
   change.mutable_end_checkpoint()->set_recovery_point_ms(completed ? began_ms : 0);

@@ -9,7 +9,8 @@
 
 namespace walrus::backup {
 
-/// `passed` must not exceed the time since the checkpoint with the Raft index `previous` began.
-io::Flow<Status> take_checkpoint(const Context& context, metadata::Version previous, io::Duration passed);
+/// `passed` must not exceed the time since the checkpoint with the Raft index `last` began. `last` becomes the index of
+/// this one once it has begun, also if it fails then, so that the time of a failed attempt counts.
+io::Flow<Status> take_checkpoint(const Context& context, metadata::Version& last, io::Duration passed);
 
 }  // namespace walrus::backup

@@ -226,7 +226,6 @@ io::Flow<> NodeBackup::keep_checkpointing() {
     if (!may_write(*view) || (now < due && wanted == attempted)) continue;
     if (std::exchange(attempted, wanted) != wanted) retry_pause = kRetryPause;
     Status outcome = co_await take_checkpoint(context_, last, running - std::exchange(counted_until, running));
-    if (outcome) last = context_.metadata.view()->backup().state.last_begun();
     if (outcome) outcome = co_await report_others(context_, others);
     note(kCheckpointWork, state.timeline(), outcome);
     due = outcome ? now + interval : context_.loop.now() + std::min(interval, retry_pause);
