@@ -10,6 +10,10 @@ namespace {
 
 using storage::OffsetPosition;
 
+// Each probe of a missing batch reads it from every replica. Without probes, two gaps count as one.
+constexpr std::uint64_t kProbesOfARange = 64;
+constexpr std::uint64_t kProbesOfAWalk = 512;
+
 Offset before(Offset offset) { return Offset(offset.value() - 1); }
 
 /// Intact batches with consecutive offsets.
@@ -129,8 +133,36 @@ class Walk {
       back = {piece->begin, back.position - size};
       keep(*piece, back.position);
     }
-    note_missing({gap.offset, back.offset});
+    co_await note_gaps_within({gap.offset, back.offset});
     co_return *later;
+  }
+
+  /// The first and the last batch of `range` are missing. Those between them may be readable, although their positions
+  /// are not known, so that they cannot be replaced.
+  io::Flow<> note_gaps_within(MissingOffsets range) {
+    const std::uint64_t step = 1 + (range.end - range.begin) / kProbesOfARange;
+    for (Offset probe = range.begin + 1; probe < range.end && probes_left_ > 0;) {
+      auto piece = co_await read_counted(probe);
+      if (!piece || piece->begin <= range.begin) {
+        probe += step;
+        continue;
+      }
+      Offset begin = piece->begin;
+      Offset end = piece->end;
+      while (before(begin) > range.begin && (piece = co_await read_counted(before(begin)))) begin = piece->begin;
+      while (end < range.end && (piece = co_await read(end, limits::kRepairChunkBytes))) end = piece->end;
+      note_missing({range.begin, std::max(begin, range.begin + 1)});
+      range.begin = std::min(end, range.end);
+      probe = range.begin + 1;
+    }
+    if (range.begin < range.end) note_missing(range);
+  }
+
+  io::Flow<std::optional<Piece>> read_counted(Offset offset) {
+    if (probes_left_ == 0) co_return std::nullopt;
+    --probes_left_;
+    co_await io::delay(check_.loop, io::Duration(0));
+    co_return co_await read(offset, 1);
   }
 
   void note_missing(MissingOffsets gap) {
@@ -147,6 +179,7 @@ class Walk {
   storage::ShardStore& store_;
   const Offset wanted_from_;
   const Sources sources_;
+  std::uint64_t probes_left_ = kProbesOfAWalk;
   Mending result_;
 };
 

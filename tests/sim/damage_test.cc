@@ -251,15 +251,17 @@ TEST_P(ThreeNodes, ANodeThatHasLostPromisesTakesPartInLaterSegments) {
 }
 
 TEST_P(OneNode, DamageInTheOnlyReplicaIsNamedUntilItIsTrimmed) {
-  cluster_.disk(kOnly).flip_bits(file(0), 10'000);
+  for (const std::uint64_t position : {10'000, 40'000}) cluster_.disk(kOnly).flip_bits(file(0), position);
   scrub(kOnly);
   ASSERT_THAT(unread("a"), HasSubstr("ERR"));
   expect_named(ProblemKind::kUnreadable, "a");
-  EXPECT_THAT(told(), HasSubstr("offsets 3 to 3 cannot be read, because of damage in the only replica that is up"));
-  EXPECT_THAT(advice(), HasSubstr("--before 4`"));
+  EXPECT_THAT(told(),
+              HasSubstr("offsets 3 to 3 cannot be read, because of damage in the only replica that is up, and 1 more"));
   trim_exactly("a", 4);
+  EXPECT_TRUE(soon([&] { return advice().contains("--before 14`"); })) << told();
+  trim_exactly("a", 14);
   expect_well();
-  EXPECT_EQ(unread("a", 4), "");
+  EXPECT_EQ(unread("a", 14), "");
   EXPECT_EQ(damage_found(kOnly), 1U);
 }
 

@@ -33,7 +33,8 @@ std::string advice_for_missing(const DamageFacts& facts, Offset next_intact) {
            "again in a minute.";
   }
   return fmt::format(
-      "Stop the node and put the file back from a copy. To give the records up, move each group that stops there "
+      "Stop the node and put the file back from a copy; `walrus-cli export` may also read some of the records. To give "
+      "the records up, move each group that stops there "
       "with `walrus-cli group reset <group> --topic <topic> --partition <n> --to {0}`. When the records before them "
       "are no longer needed, `walrus-cli topic trim <topic> --partition <n> --before {0}` deletes all up to there.",
       next_intact);
