@@ -115,7 +115,11 @@ void SegmentRead::on_short_file() {
 void SegmentRead::on_piece(const Result<SharedBytes>& read, std::size_t wanted) {
   if (segment_->context_->gone) return;
   segment_->context_->read_buffers.release(class_, wanted);
-  if (read && read->size() < wanted) return on_short_file();
+  if (read && read->size() < wanted) {
+    // If another program has cut the file, the batches before the cut are still good.
+    if (search_ || read->size() == 0 || segment_->written_.position < end_) return on_short_file();
+    end_ = location_.position + read->size();
+  }
   if (!read && read.error().code != ErrorCode::kIo) return finish(fail(read.error()));
   if (!read && !std::exchange(by_sectors_, true)) return read_piece(0);
   if (search_) return search_in(read, wanted);

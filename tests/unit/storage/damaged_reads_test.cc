@@ -119,6 +119,20 @@ TEST(DamagedReads, AWrongFirstOffsetCostsOnlyTheFirstBatch) {
 
 TEST(DamagedReads, BadSectorsHideNoOtherBatch) { check_seeds(&DamagedSegment::add_bad_sectors); }
 
+TEST(DamagedReads, ACutOfTheFileWhileItIsOpenHidesNoEarlierBatch) {
+  test::SimStore store(1);
+  ASSERT_TRUE(store.open());
+  for (int i = 0; i < 10; ++i) ASSERT_TRUE(test::append(store.segment(), {"a record"}));
+  ASSERT_TRUE(store.wait_durable(store.segment()));
+  store.segment().seal();
+  store.finish_writes();
+  const std::string path = layout::segment_log(test::kNode, test::kFirst);
+  const auto file = store.disk->open(path, {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr).value();
+  ASSERT_TRUE(file->truncate(store.segment().bytes() - 5));
+  EXPECT_EQ(store.read(store.segment(), Offset(0), Offset(10)).value_or(Batches()).size(), 9U);
+  EXPECT_FALSE(store.read(store.segment(), Offset(9), Offset(10)));
+}
+
 TEST(DamagedReads, ABatchWithinARecordsValueIsNotTakenForOneOfTheSegment) {
   const std::string inner = test::make_batch(Offset(5), {"inner"});
   const std::string outer = test::make_batch(Offset(5), {inner});
