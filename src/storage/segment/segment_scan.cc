@@ -126,11 +126,20 @@ struct Run {
   bool is_proven = false;  ///< it reaches the end of the file, or is too long to be a record's value or a stray block
 };
 
+bool ends_with_cut_header(Piece& piece, OffsetPosition at, std::uint64_t size) {
+  if (at.position + kBatchHeaderBytes <= size) return false;
+  const std::string_view rest = piece.at(at.position, kBatchHeaderBytes).value_or("");
+  return rest.size() >= sizeof(std::uint64_t) && load_big<std::uint64_t>(rest.data()) == at.offset.value();
+}
+
 Result<Run> follow_headers(Piece& piece, OffsetPosition begin, std::uint64_t size) {
   Run run{.begin = begin, .end = begin};
   while (!run.is_proven) {
     WALRUS_ASSIGN(const auto next, end_by_header(piece, run.end));
-    if (!next) break;
+    if (!next) {
+      run.is_proven = ends_with_cut_header(piece, run.end, size);
+      break;
+    }
     run.end = *next;
     ++run.batches;
     run.is_proven = next->position >= size || (run.batches > 1 && next->position - begin.position >= kProvenRunBytes);
@@ -148,7 +157,7 @@ bool is_plausible(const std::deque<Run>& runs, const std::optional<Run>& rejecte
   const Run& run = runs.front();
   if (run.is_proven) return true;
   if (rejected && rejected->end.offset == run.begin.offset) return false;  // both are values in one batch
-  if (runs.size() == 1) return run.batches > 1 || run.end.position + kBatchHeaderBytes <= size;
+  if (runs.size() == 1) return run.end.position + kBatchHeaderBytes <= size;
   return leaves_room(run, runs[1]) && (!runs.back().is_proven || leaves_room(run, runs.back()));
 }
 
@@ -185,9 +194,12 @@ Result<ScanEnd> scan_batches(io::File& file, OffsetPosition from, std::uint64_t 
 
 Result<std::optional<OffsetPosition>> find_next_batch(io::File& file, OffsetPosition damaged, std::uint64_t size) {
   Piece piece(file, size);
+  std::optional<Offset> after_cut;
   // If only bodies are damaged, the headers lead to the next batch.
   for (OffsetPosition at = damaged;;) {
     WALRUS_ASSIGN(const auto next, end_by_header(piece, at));
+    // If the file was cut within the batch, all that follows are its records. Otherwise its length is damaged.
+    if (next && next->position > size) after_cut = next->offset;
     if (!next || next->position > size) break;
     if (next->position == size) return std::nullopt;
     WALRUS_ASSIGN(const auto after_next, end_by_header(piece, *next));
@@ -199,7 +211,7 @@ Result<std::optional<OffsetPosition>> find_next_batch(io::File& file, OffsetPosi
   }
   std::deque<Run> runs;
   std::optional<Run> rejected;
-  for (OffsetPosition from{damaged.offset + 1, damaged.position + 1};; runs.pop_front()) {
+  for (OffsetPosition from{after_cut.value_or(damaged.offset + 1), damaged.position + 1};; runs.pop_front()) {
     while (runs.empty() || (!runs.back().is_proven && runs.size() < kMaxComparedRuns &&
                             from.position - runs.front().end.position < 2 * kProvenRunBytes)) {
       WALRUS_ASSIGN(const auto begin, search_batch(piece, from, size));
@@ -210,8 +222,11 @@ Result<std::optional<OffsetPosition>> find_next_batch(io::File& file, OffsetPosi
       runs.push_back(run);
     }
     if (runs.empty()) return std::nullopt;
-    if (is_plausible(runs, rejected, size)) return runs.front().begin;
-    rejected = runs.front();
+    const Run& run = runs.front();
+    const bool may_be_a_value =
+        after_cut && run.begin.offset != after_cut && !(run.is_proven && run.end.position <= size);
+    if (!may_be_a_value && is_plausible(runs, rejected, size)) return run.begin;
+    rejected = run;
   }
 }
 

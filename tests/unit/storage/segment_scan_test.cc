@@ -54,6 +54,11 @@ TEST_F(NextBatch, IsNeverABatchInTheValueOfARecord) {
   }
 }
 
+TEST_F(NextBatch, IsNotAValueInABatchThatTheEndOfTheFileCuts) {
+  const std::string outer = batch_at(10, batch_at(11) + batch_at(21) + batch_at(31));
+  EXPECT_EQ(found_in(batch_at(0) + outer.substr(0, outer.size() - 300)), std::vector<std::uint64_t>{0});
+}
+
 TEST_F(NextBatch, IsNotALaterOneThatWasWrittenToTheWrongPlace) {
   const std::string stray = std::string(100, 'x') + batch_at(50) + std::string(100, 'x');
   EXPECT_EQ(found_in(batch_at(0) + stray + batch_at(30) + batch_at(40) + batch_at(50)),
