@@ -6,6 +6,7 @@
 
 #include "metadata/state/backup/backup.h"
 #include "metadata/state/backup/saved_deletions.h"
+#include "metadata/state/mirrors/mirrors.h"
 #include "metadata/state/nodes/health.h"
 #include "metadata/state/partitions/cluster_defaults.h"
 #include "metadata/state/partitions/topic_table.h"
@@ -59,7 +60,11 @@ Status add_deletions(const metadata::View& view, const metadata::Command& comman
                      PlannedDeletions& to) {
   if (const auto topic = view.find_topic(PartitionId(command.set_topic_options().topic_id()))) {
     WALRUS_ASSIGN(const metadata::TopicInfo after, metadata::after_topic_options(*topic, command.set_topic_options()));
-    add_lowered(topic, after, to);
+    if (!metadata::has_unconfirmed_configs(view, *topic)) {
+      add_lowered(topic, after, to);
+    } else if (!after.options.retains_all() || after.options.compacted) {
+      to.push_back({.topic = topic, .limits = after.options, .begins_compaction = after.options.compacted});
+    }
   }
   if (const auto topic = view.find_topic(PartitionId(command.delete_topic().topic_id()))) {
     to.push_back(

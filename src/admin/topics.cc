@@ -143,7 +143,9 @@ Result<Command> plan_alteration(const View& view, const std::string& name, const
   // Tools set configs that a topic has already. A new options_version would cancel its compaction, and make its
   // segments count as older than the last change.
   const bool is_same = after.configs == topic->configs && after.options == topic->options && values.empty();
-  return change.configs && is_same && !metadata::has_unconfirmed_configs(view, *topic) ? Command() : command;
+  if (!metadata::has_unconfirmed_configs(view, *topic)) return change.configs && is_same ? Command() : command;
+  values.push_back({"configs since the forced promotion", "unconfirmed", "confirmed"});
+  return command;
 }
 
 Result<Command> plan_trim(const View& view, const RecordDeletion& deletion) {
