@@ -73,6 +73,7 @@ struct CommandLine {
   Command command = Command::kShell;
   client::Options connection;
   std::string topic{};
+  std::optional<std::uint32_t> import_partition{};
   std::optional<std::string> payload{};  ///< for put, append and expect: the words joined by blanks; none: stdin
   WriteOptions write{};
   ProduceOptions produce{};

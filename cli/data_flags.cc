@@ -1,4 +1,5 @@
 // The command line of the commands that work on data directories and backups.
+#include "base/limits.h"
 #include "cli/command_line.h"
 #include "cli/flag_helpers.h"
 #include "protocol/text.h"
@@ -28,6 +29,8 @@ void add_backup_commands(CLI::App& app, CommandLine& line) {
   auto* importing = add_command(app, line.command, Command::kImport, "import",
                                 "append the lines of export from stdin, with keys, headers and times");
   importing->add_option("--topic", line.topic, "all records go to this topic")->check(reject_empty);
+  importing->add_option("--partition", line.import_partition, "all records go to this partition")
+      ->check(CLI::Range(0U, static_cast<unsigned>(limits::kMaxPartitions - 1)));
 
   auto* bucket = app.add_subcommand("bucket", "the backup in a bucket: list, check, checkpoint");
   bucket->require_subcommand(1)->ignore_case();

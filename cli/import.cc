@@ -21,8 +21,11 @@ namespace {
 
 class Importer {
  public:
-  Importer(const client::Options& options, std::string topic)
-      : topic_(std::move(topic)), connection_(options), producer_(producer_options_for(options)) {}
+  Importer(const client::Options& options, std::string topic, std::optional<std::uint32_t> partition)
+      : topic_(std::move(topic)),
+        partition_(partition),
+        connection_(options),
+        producer_(producer_options_for(options)) {}
 
   ExitStatus run() {
     LineReader lines(STDIN_FILENO, kMaxJsonLineBytes);
@@ -66,12 +69,14 @@ class Importer {
   client::Result<void> send(const ImportedRecord& from) {
     const std::string& topic = topic_.empty() ? from.topic : topic_;
     if (topic.empty()) return client::invalid_request("the line has no topic: name one with --topic");
-    auto partition = static_cast<std::uint32_t>(from.partition.value_or(0));
+    auto partition = partition_.value_or(static_cast<std::uint32_t>(from.partition.value_or(0)));
     if (auto there = ensure_partition(topic, partition, from.partition_count); !there) return there;
-    if (from.key && from.partition && from.partition_count != 0 && from.partition_count != targets_[topic].partitions) {
+    if (!partition_ && from.key && from.partition && from.partition_count != 0 &&
+        from.partition_count != targets_[topic].partitions) {
       ++misplaced_keys_;
     }
-    if (!from.partition && from.key) partition = client::partition_of_key(*from.key, targets_[topic].partitions);
+    if (!partition_ && !from.partition && from.key)
+      partition = client::partition_of_key(*from.key, targets_[topic].partitions);
     of_unknown_transactions_ += from.of_unknown_transaction ? 1 : 0;
     producer_.send(client::partition_name(topic, partition), producer_record_of(from),
                    [this](const client::Result<std::uint64_t>& offset) {
@@ -115,6 +120,7 @@ class Importer {
   };
 
   const std::string topic_;
+  const std::optional<std::uint32_t> partition_;
   std::map<std::string, Target> targets_;
   std::uint64_t of_unknown_transactions_ = 0;
   std::uint64_t misplaced_keys_ = 0;
@@ -126,9 +132,9 @@ class Importer {
 
 }  // namespace
 
-ExitStatus run_import(client::Options options, const std::string& topic) {
+ExitStatus run_import(client::Options options, const std::string& topic, std::optional<std::uint32_t> partition) {
   options.max_frame_bytes = limits::kMaxSkippedFrameBytes;
-  return Importer(options, topic).run();
+  return Importer(options, topic, partition).run();
 }
 
 }  // namespace walrus::cli

@@ -2,6 +2,8 @@
 // stops at the first line that it cannot read or write. Main thread.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 
 #include "cli/exit_status.h"
@@ -9,7 +11,8 @@
 
 namespace walrus::cli {
 
-/// All records go to `topic`. If it is empty, each record goes to the topic that its line names.
-ExitStatus run_import(client::Options options, const std::string& topic);
+/// All records go to `topic`. If it is empty, each record goes to the topic that its line names. The same holds for
+/// `partition`.
+ExitStatus run_import(client::Options options, const std::string& topic, std::optional<std::uint32_t> partition);
 
 }  // namespace walrus::cli

@@ -43,7 +43,7 @@ ExitStatus dispatch(const CommandLine& line) {
       if (!line.reading.group.empty()) return run_group_consume(connection, line.reading);
       return run_consume(connection, line.reading);
     case Command::kImport:
-      return run_import(line.connection, line.topic);
+      return run_import(line.connection, line.topic, line.import_partition);
     case Command::kTail:
       return run_tail(connection, line.reading);
     case Command::kGroup:

@@ -92,8 +92,9 @@ Result<std::map<PartitionId, metadata::SegmentContents>> find_later_segments(io:
   }
   for (const storage::SegmentKey key : unknown) {
     const metadata::PartitionPtr partition = view.find_partition(key.partition);
-    if (!partition || partition->cleaning->next_id != metadata::kFirstCleanedId || cleaned.contains(key.partition))
+    if (!partition || partition->cleaning->next_id != metadata::kFirstCleanedId || cleaned.contains(key.partition)) {
       continue;
+    }
     for (const SegmentId segment : {partition->last().id, key.segment}) {
       WALRUS_ASSIGN(const bool transactional,
                     read_content(disk, directory, {key.partition, segment}, files[key.partition]));
@@ -137,7 +138,8 @@ Result<std::string> left_out_text(io::Disk& disk, const std::string& directory, 
   return text +
          "Before you start the node, save each of these folders with `walrus-cli export <folder> > <file>`. Then "
          "create "
-         "the topics again, fill them with `walrus-cli import`, and delete the folders.\n";
+         "the topics again, fill each partition with `walrus-cli import --topic <topic> --partition <n> < <file>`, and "
+         "delete the folders.\n";
 }
 
 /// A line for each segment that the metadata still does not know. Its partition will reuse the segment's id, so
