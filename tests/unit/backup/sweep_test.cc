@@ -187,8 +187,14 @@ TEST_F(BucketSweep, HasATailUploadedAgainWhoseSharedObjectIsMissing) {
   EXPECT_EQ(partition()->last().uploaded_end(), Offset(10));
 }
 
-TEST_F(BucketSweep, OfAFullBucketWaitsForConsentThatWasGivenSinceItFilled) {
+TEST_F(BucketSweep, OfAFullBucketWaitsForConsentThatWasGivenSinceTheLastCompleteCheckpoint) {
   consent();
+  begin_checkpoint();
+  apply([&](metadata::Command& command) {
+    auto& end = *command.mutable_change_backup()->mutable_end_checkpoint();
+    end.set_checkpoint(cluster_.view()->backup().state.in_flight());
+    end.set_recovery_point_ms(1);
+  });
   fill_the_bucket();
   delete_topic();
   const auto sweep_for_three_windows = [this] {
@@ -200,6 +206,8 @@ TEST_F(BucketSweep, OfAFullBucketWaitsForConsentThatWasGivenSinceItFilled) {
   };
   EXPECT_EQ(sweep_for_three_windows(), 2);
   consent();
+  apply([](metadata::Command& command) { command.mutable_change_backup()->set_confirm_claim(7); });
+  fill_the_bucket();  // one claim had room
   EXPECT_EQ(sweep_for_three_windows(), 0);
 }
 

@@ -22,10 +22,11 @@ inline bool claim_is_stuck(const BackupState& state) {
 }
 
 /// Without a claim, a copy of the cluster would not notice this one. So nothing may be deleted until an operator says
-/// that there is no copy. That word holds until the next claim.
+/// that there is no copy. That word holds until the next complete checkpoint: the first deletions may make room for
+/// no more than a claim.
 inline bool deletion_needs_consent(const View& view) {
   const BackupState& state = view.backup().state;
-  return view.has(Feature::kOnlyWriterConsent) && claim_is_stuck(state) && state.only_writer() < state.claim().index();
+  return view.has(Feature::kOnlyWriterConsent) && claim_is_stuck(state) && state.only_writer() <= state.last_complete();
 }
 
 /// A random number other than 0. It differs even between two processes that were resumed from one image of their

@@ -78,6 +78,7 @@ Status begin_timeline(Draft& draft, const ChangeBackup::BeginTimeline& command) 
   backup.state.clear_holds();
   backup.state.clear_successors();
   backup.state.clear_last_complete();
+  backup.state.clear_only_writer();
   backup.state.clear_fork();
   if (command.has_fork()) *backup.state.mutable_fork() = command.fork();
   accept_directories(backup.state);
