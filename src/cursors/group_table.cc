@@ -8,6 +8,7 @@
 
 #include "cursors/kafka_groups.h"
 #include "metadata/state/budget.h"
+#include "metadata/state/consumer_groups/group_configs.h"
 #include "metadata/state/consumer_groups/inherited_cursors.h"
 #include "metadata/state/cursors/cursor_table.h"
 
@@ -32,6 +33,15 @@ GroupTable::GroupTable(GroupContext context, metadata::MetadataClient& metadata)
   const metadata::PartitionPtr partition = metadata_.view()->find_partition(context_->partition);
   const std::string name(metadata::kSharedGroup);
   shared_ = open(name, partition ? metadata_.view()->groups(*partition)->get(name) : metadata::GroupInfo{});
+  if (!partition) return;
+  // Dead letters must move even if no worker comes.
+  const metadata::ViewPtr view = metadata_.view();
+  for (const auto& [group, stored] : *view->groups(*partition)) {
+    if (!stored.queue || stored.queue->failures.empty()) continue;
+    const auto settings = metadata::effective_settings(*view, partition->topic->name, group, stored.queue->settings);
+    const auto is_dead = [&](const metadata::QueueFailure& failure) { return settings.gives_up(failure); };
+    if (std::ranges::any_of(stored.queue->failures, is_dead)) open(group, stored);
+  }
 }
 
 std::shared_ptr<const GroupContext> GroupTable::completed(GroupContext context) {

@@ -134,6 +134,19 @@ class DeadLetterAcls(QueueCase):
         self.acl("add", "former write topic dead")
         self.await_moved()
 
+    def test_held_dead_letters_move_after_a_restart_without_any_worker(self):
+        self.add_user("former", "read topic jobs", "read group mail", "write topic dead")
+        self.http("PUT", "topics/jobs/groups/mail?tries=1&dead=dead", user="former")
+        self.acl("remove", "former write topic dead")
+        self.fail_one()
+        self.await_held("user former, who has set")
+        self.server.process.terminate()
+        self.server.process.wait()
+        self.await_log(self.launch(self.server), "Kafka clients can connect")
+        until(lambda: self.try_cli(self.server, "user", "list").returncode == 0, "the node knows its users")
+        self.acl("add", "former write topic dead")
+        until(lambda: len(self.records("dead")) == 1, "the dead letter moves")
+
     def test_a_deleted_user_has_not_even_the_acls_of_everybody(self):
         self.add_user("former", "read group mail")
         self.acl("add", "* read,write topic *")
