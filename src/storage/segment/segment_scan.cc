@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <utility>
 
 #include "base/limits.h"
 #include "io/stored_file.h"
@@ -15,6 +16,7 @@ namespace {
 constexpr std::uint64_t kSectorBytes = 4 * limits::kKiB;
 constexpr std::size_t kMagicAt = 16;
 constexpr std::uint64_t kProvenRunBytes = 4 * limits::kMiB;
+constexpr std::size_t kManyBatches = 16;
 constexpr std::size_t kMaxComparedRuns = 256;
 
 /// The piece of the file that is in memory.
@@ -126,39 +128,45 @@ struct Run {
   bool is_proven = false;  ///< it reaches the end of the file, or is too long to be a record's value or a stray block
 };
 
-bool ends_with_cut_header(Piece& piece, OffsetPosition at, std::uint64_t size) {
-  if (at.position + kBatchHeaderBytes <= size) return false;
-  const std::string_view rest = piece.at(at.position, kBatchHeaderBytes).value_or("");
-  return rest.size() >= sizeof(std::uint64_t) && load_big<std::uint64_t>(rest.data()) == at.offset.value();
+/// A single zero byte after the run proves little: a record without headers ends with one.
+bool ends_with_cut_header(Piece& piece, const Run& run, std::uint64_t size) {
+  if (run.end.position + kBatchHeaderBytes <= size) return false;
+  std::string base(sizeof(std::uint64_t), '\0');
+  store_big<std::uint64_t>(base.data(), run.end.offset.value());
+  const std::string_view rest = piece.at(run.end.position, kBatchHeaderBytes).value_or("").substr(0, base.size());
+  return base.starts_with(rest) && (rest.size() > 1 || run.batches >= kManyBatches);
 }
 
 Result<Run> follow_headers(Piece& piece, OffsetPosition begin, std::uint64_t size) {
   Run run{.begin = begin, .end = begin};
-  while (!run.is_proven) {
+  for (OffsetPosition last = begin; !run.is_proven;) {
     WALRUS_ASSIGN(const auto next, end_by_header(piece, run.end));
     if (!next) {
-      run.is_proven = ends_with_cut_header(piece, run.end, size);
+      run.is_proven = ends_with_cut_header(piece, run, size);
+      // No header confirms the length of the last batch, which may reach over intact ones.
+      if (!run.is_proven && run.batches > 1 && !checked_batch(piece, last.position)) run.end = last;
       break;
     }
-    run.end = *next;
+    last = std::exchange(run.end, *next);
     ++run.batches;
     run.is_proven = next->position >= size || (run.batches > 1 && next->position - begin.position >= kProvenRunBytes);
   }
   return run;
 }
 
-/// Whether a damaged batch fits between the two.
-bool leaves_room(const Run& earlier, const Run& later) {
-  return earlier.end.offset < later.begin.offset && earlier.end.position + kBatchHeaderBytes <= later.begin.position;
-}
-
 /// Whether the first of the runs fits its neighbours, and so belongs to the segment.
 bool is_plausible(const std::deque<Run>& runs, const std::optional<Run>& rejected, std::uint64_t size) {
   const Run& run = runs.front();
   if (run.is_proven) return true;
-  if (rejected && rejected->end.offset == run.begin.offset) return false;  // both are values in one batch
-  if (runs.size() == 1) return run.end.position + kBatchHeaderBytes <= size;
-  return leaves_room(run, runs[1]) && (!runs.back().is_proven || leaves_room(run, runs.back()));
+  const auto outweighs = [&run](const Run& other) {
+    return run.batches > other.batches &&
+           run.end.position - run.begin.position > 2 * (other.end.position - other.begin.position);
+  };
+  // Both would be values in one batch.
+  if (rejected && rejected->end.offset == run.begin.offset && !outweighs(*rejected)) return false;
+  if (run.end.position + kBatchHeaderBytes > (runs.size() == 1 ? size : runs[1].begin.position)) return false;
+  const auto fits = [&](const Run& later) { return run.end.offset < later.begin.offset; };
+  return runs.size() == 1 || ((fits(runs[1]) || outweighs(runs[1])) && (!runs.back().is_proven || fits(runs.back())));
 }
 
 }  // namespace

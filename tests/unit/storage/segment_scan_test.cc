@@ -65,6 +65,15 @@ TEST_F(NextBatch, IsNotALaterOneThatWasWrittenToTheWrongPlace) {
             (std::vector<std::uint64_t>{0, 30, 40, 50}));
 }
 
+TEST_F(NextBatch, IsNotHiddenByTheWrongLengthOfALaterOne) {
+  std::string too_long = batch_at(30);
+  too_long[10] = 8;
+  std::string file = batch_at(0) + std::string(100, '\0') + batch_at(20) + too_long;
+  std::vector<std::uint64_t> intact{0, 20};
+  for (std::uint64_t base = 40; base < 150; base += 10) file += batch_at(intact.emplace_back(base));
+  EXPECT_EQ(found_in(file), intact);
+}
+
 TEST_F(NextBatch, MayLieBetweenTwoDestroyedOnesOrBeforeATornEnd) {
   const std::string zeros(batch_at(0).size(), '\0');
   EXPECT_EQ(found_in(batch_at(0) + zeros + batch_at(20) + zeros + batch_at(40) + batch_at(50).substr(0, 100)),
