@@ -126,6 +126,9 @@ client::Result<std::optional<TopicValues>> read_topic_values(client::Connection&
     (*each)["partitions"] = std::to_string(described->value("partitions", 1U));
     (*each)["replicas"] = cell_of(described->at("options"), "replicas");
   }
+  const bool is_unconfirmed = described->value("unconfirmed_configs", false);
+  values.all["unconfirmed_configs"] = is_unconfirmed ? "true" : "false";
+  if (is_unconfirmed) values.own["unconfirmed_configs"] = "true";
   return values;
 }
 

@@ -9,6 +9,7 @@
 #include "admin/cluster_defaults.h"
 #include "admin/topics.h"
 #include "api/shared_forms.h"
+#include "metadata/state/mirrors/mirrors.h"
 #include "metadata/state/nodes/health.h"
 #include "text/admin/requests.h"
 
@@ -59,6 +60,7 @@ Result<std::string> partition_json(const metadata::View& view, const std::string
             {"committed_cursor", view.shared_cursor(*partition).value()},
             {"segments", std::move(segments)}};
   if (topic.deleted_at != 0) json["being_deleted"] = true;
+  if (metadata::has_unconfirmed_configs(view, topic)) json["unconfirmed_configs"] = true;
   if (topic.options.compacted) json["compaction"] = api::compaction_json(*partition);
   if (partition->index == 0 && topic.partitions > 1 && !only_partition) {
     json["partitions"] = topic.partitions;
