@@ -15,9 +15,9 @@ namespace {
 
 constexpr std::uint64_t kSectorBytes = 4 * limits::kKiB;
 constexpr std::size_t kMagicAt = 16;
-constexpr std::uint64_t kProvenRunBytes = 4 * limits::kMiB;
+constexpr std::uint64_t kProvenChainBytes = 4 * limits::kMiB;
 constexpr std::size_t kManyBatches = 16;
-constexpr std::size_t kMaxComparedRuns = 256;
+constexpr std::size_t kMaxComparedChains = 256;
 
 /// The piece of the file that is in memory.
 class Piece {
@@ -121,52 +121,54 @@ Result<std::optional<OffsetPosition>> end_by_header(Piece& piece, OffsetPosition
 }
 
 /// Batches whose headers follow each other.
-struct Run {
+struct Chain {
   OffsetPosition begin;
   OffsetPosition end;
   std::size_t batches = 0;
   bool is_proven = false;  ///< it reaches the end of the file, or is too long to be a record's value or a stray block
 };
 
-/// A single zero byte after the run proves little: a record without headers ends with one.
-bool ends_with_cut_header(Piece& piece, const Run& run, std::uint64_t size) {
-  if (run.end.position + kBatchHeaderBytes <= size) return false;
+/// A single zero byte after the chain proves little: a record without headers ends with one.
+bool ends_with_cut_header(Piece& piece, const Chain& chain, std::uint64_t size) {
+  if (chain.end.position + kBatchHeaderBytes <= size) return false;
   std::string base(sizeof(std::uint64_t), '\0');
-  store_big<std::uint64_t>(base.data(), run.end.offset.value());
-  const std::string_view rest = piece.at(run.end.position, kBatchHeaderBytes).value_or("").substr(0, base.size());
-  return base.starts_with(rest) && (rest.size() > 1 || run.batches >= kManyBatches);
+  store_big<std::uint64_t>(base.data(), chain.end.offset.value());
+  const std::string_view rest = piece.at(chain.end.position, kBatchHeaderBytes).value_or("").substr(0, base.size());
+  return base.starts_with(rest) && (rest.size() > 1 || chain.batches >= kManyBatches);
 }
 
-Result<Run> follow_headers(Piece& piece, OffsetPosition begin, std::uint64_t size) {
-  Run run{.begin = begin, .end = begin};
-  for (OffsetPosition last = begin; !run.is_proven;) {
-    WALRUS_ASSIGN(const auto next, end_by_header(piece, run.end));
+Result<Chain> follow_headers(Piece& piece, OffsetPosition begin, std::uint64_t size) {
+  Chain chain{.begin = begin, .end = begin};
+  for (OffsetPosition last = begin; !chain.is_proven;) {
+    WALRUS_ASSIGN(const auto next, end_by_header(piece, chain.end));
     if (!next) {
-      run.is_proven = ends_with_cut_header(piece, run, size);
+      chain.is_proven = ends_with_cut_header(piece, chain, size);
       // No header confirms the length of the last batch, which may reach over intact ones.
-      if (!run.is_proven && run.batches > 1 && !checked_batch(piece, last.position)) run.end = last;
+      if (!chain.is_proven && chain.batches > 1 && !checked_batch(piece, last.position)) chain.end = last;
       break;
     }
-    last = std::exchange(run.end, *next);
-    ++run.batches;
-    run.is_proven = next->position >= size || (run.batches > 1 && next->position - begin.position >= kProvenRunBytes);
+    last = std::exchange(chain.end, *next);
+    ++chain.batches;
+    chain.is_proven =
+        next->position >= size || (chain.batches > 1 && next->position - begin.position >= kProvenChainBytes);
   }
-  return run;
+  return chain;
 }
 
-/// Whether the first of the runs fits its neighbours, and so belongs to the segment.
-bool is_plausible(const std::deque<Run>& runs, const std::optional<Run>& rejected, std::uint64_t size) {
-  const Run& run = runs.front();
-  if (run.is_proven) return true;
-  const auto outweighs = [&run](const Run& other) {
-    return run.batches > other.batches &&
-           run.end.position - run.begin.position > 2 * (other.end.position - other.begin.position);
+/// Whether the first of the chains fits its neighbours, and so belongs to the segment.
+bool is_plausible(const std::deque<Chain>& chains, const std::optional<Chain>& rejected, std::uint64_t size) {
+  const Chain& chain = chains.front();
+  if (chain.is_proven) return true;
+  const auto outweighs = [&chain](const Chain& other) {
+    return chain.batches > other.batches &&
+           chain.end.position - chain.begin.position > 2 * (other.end.position - other.begin.position);
   };
   // Both would be values in one batch.
-  if (rejected && rejected->end.offset == run.begin.offset && !outweighs(*rejected)) return false;
-  if (run.end.position + kBatchHeaderBytes > (runs.size() == 1 ? size : runs[1].begin.position)) return false;
-  const auto fits = [&](const Run& later) { return run.end.offset < later.begin.offset; };
-  return runs.size() == 1 || ((fits(runs[1]) || outweighs(runs[1])) && (!runs.back().is_proven || fits(runs.back())));
+  if (rejected && rejected->end.offset == chain.begin.offset && !outweighs(*rejected)) return false;
+  if (chain.end.position + kBatchHeaderBytes > (chains.size() == 1 ? size : chains[1].begin.position)) return false;
+  const auto fits = [&](const Chain& later) { return chain.end.offset < later.begin.offset; };
+  return chains.size() == 1 ||
+         ((fits(chains[1]) || outweighs(chains[1])) && (!chains.back().is_proven || fits(chains.back())));
 }
 
 }  // namespace
@@ -217,24 +219,24 @@ Result<std::optional<OffsetPosition>> find_next_batch(io::File& file, OffsetPosi
     if (batch.error().code != ErrorCode::kCorrupt) return fail(batch.error());
     at = *next;
   }
-  std::deque<Run> runs;
-  std::optional<Run> rejected;
-  for (OffsetPosition from{after_cut.value_or(damaged.offset + 1), damaged.position + 1};; runs.pop_front()) {
-    while (runs.empty() || (!runs.back().is_proven && runs.size() < kMaxComparedRuns &&
-                            from.position - runs.front().end.position < 2 * kProvenRunBytes)) {
+  std::deque<Chain> chains;
+  std::optional<Chain> rejected;
+  for (OffsetPosition from{after_cut.value_or(damaged.offset + 1), damaged.position + 1};; chains.pop_front()) {
+    while (chains.empty() || (!chains.back().is_proven && chains.size() < kMaxComparedChains &&
+                              from.position - chains.front().end.position < 2 * kProvenChainBytes)) {
       WALRUS_ASSIGN(const auto begin, search_batch(piece, from, size));
       from.position = size;
       if (!begin) break;
-      WALRUS_ASSIGN(const Run run, follow_headers(piece, *begin, size));
-      from.position = run.end.position;
-      runs.push_back(run);
+      WALRUS_ASSIGN(const Chain chain, follow_headers(piece, *begin, size));
+      from.position = chain.end.position;
+      chains.push_back(chain);
     }
-    if (runs.empty()) return std::nullopt;
-    const Run& run = runs.front();
+    if (chains.empty()) return std::nullopt;
+    const Chain& chain = chains.front();
     const bool may_be_a_value =
-        after_cut && run.begin.offset != after_cut && !(run.is_proven && run.end.position <= size);
-    if (!may_be_a_value && is_plausible(runs, rejected, size)) return run.begin;
-    rejected = run;
+        after_cut && chain.begin.offset != after_cut && !(chain.is_proven && chain.end.position <= size);
+    if (!may_be_a_value && is_plausible(chains, rejected, size)) return chain.begin;
+    rejected = chain;
   }
 }
 
