@@ -75,8 +75,9 @@ class Importer {
         from.partition_count != targets_[topic].partitions) {
       ++misplaced_keys_;
     }
-    if (!partition_ && !from.partition && from.key)
+    if (!partition_ && !from.partition && from.key) {
       partition = client::partition_of_key(*from.key, targets_[topic].partitions);
+    }
     of_unknown_transactions_ += from.of_unknown_transaction ? 1 : 0;
     producer_.send(client::partition_name(topic, partition), producer_record_of(from),
                    [this](const client::Result<std::uint64_t>& offset) {

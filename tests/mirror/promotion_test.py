@@ -33,7 +33,8 @@ class PromotionTest(MirrorCase):
             self.assertRegex(said, r"partitions that the source got in the last \d+ s may be missing")
             self.assertRegex(said, r"changes of configs in the last 6\d\d s may be missing")
             self.assertIn("group tried has committed offsets here", said)
-        self.assertIn("unconfirmed_configs: true -> ", self.try_cli(self.target, "topic", "alter", "t", "compression.type=", "--yes").stderr)
+        altered = self.try_cli(self.target, "topic", "alter", "t", "compression.type=", "--yes")
+        self.assertIn("unconfirmed_configs: true -> ", altered.stderr)
         self.assertEqual(self.mirror("history", "other"), "No promotion is recorded.\n")
 
     def test_the_cut_is_exact_while_the_source_is_written_to_and_the_rest_is_named(self):

@@ -6,6 +6,7 @@
 
 #include "io/loop.h"
 #include "metadata.pb.h"
+#include "metadata/state/backup/backup.h"
 #include "metadata/state/view.h"
 
 namespace walrus::metadata {
