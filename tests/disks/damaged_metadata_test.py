@@ -65,9 +65,9 @@ class DamagedMetadata(NodeCase):
         exported = self.export(folder)
         self.assertEqual([(line["value"], line.get("transaction")) for line in exported], [("open", "unknown")])
         self.assertEqual(Client([self.launch(node)]).values("plain"), [7])
-        imported = self.try_cli(node, "import", "--topic", "t", "--partition", "2", stdin=json.dumps(exported[0]) + "\n")
+        imported = self.try_cli(node, "import", "--topic", "back", "--partition", "2", stdin=json.dumps(exported[0]) + "\n")
         self.assertIn('1 records had "transaction":"unknown"', imported.stderr)
-        self.assertIn("open", self.cli(node, "get", "t#2"))
+        self.assertIn("open", self.cli(node, "get", "back#2"))
         self.assertTrue(list(pathlib.Path(folder).glob("*.log")), "the node keeps the files")
 
     def force_and_expect_left_out(self, node):

@@ -13,6 +13,7 @@
 #include "metadata/service/stored_view.h"
 #include "metadata/state/backup/backup_notices.h"
 #include "tests/sim/bucket_site.h"
+#include "tests/sim/text_client.h"
 
 namespace walrus::sim {
 namespace {
