@@ -4,7 +4,6 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <iostream>
 #include <iterator>
@@ -269,11 +268,9 @@ ExitStatus export_file(io::Disk& disk, const ExportOptions& options) {
 std::optional<std::pair<std::string, PartitionId>> as_partition_folder(const std::string& path) {
   std::error_code error;
   const std::filesystem::path folder = std::filesystem::canonical(path, error);
-  const std::string name = folder.filename();
-  std::uint64_t id = 0;
-  const bool is_number = std::from_chars(name.data(), name.data() + name.size(), id).ptr == name.data() + name.size();
-  if (error || !is_number || folder.parent_path().filename() != "topics") return std::nullopt;
-  return std::pair(folder.parent_path().parent_path().string(), PartitionId(id));
+  const auto id = storage::layout::parse_topic(folder.filename().string());
+  if (error || !id || folder.parent_path().filename() != "topics") return std::nullopt;
+  return std::pair(folder.parent_path().parent_path().string(), PartitionId(*id));
 }
 
 }  // namespace
