@@ -55,14 +55,14 @@ IndexEntry SegmentIndex::last_before(std::uint64_t position) const {
 }
 
 std::uint64_t SegmentIndex::position_after(Offset offset) const {
-  const auto after = std::ranges::upper_bound(entries_, offset, {}, &IndexEntry::offset);
-  return after == entries_.end() ? UINT64_MAX : after->position;
+  const auto after = boundary_after(offset);
+  return after ? after->position : UINT64_MAX;
 }
 
 std::optional<OffsetPosition> SegmentIndex::boundary_after(Offset offset) const {
-  const std::uint64_t position = position_after(offset);
-  if (position == UINT64_MAX) return std::nullopt;
-  return OffsetPosition{last_before(position).offset, position};
+  const auto after = std::ranges::upper_bound(entries_, offset, {}, &IndexEntry::offset);
+  if (after == entries_.end()) return std::nullopt;
+  return OffsetPosition{after->offset, after->position};
 }
 
 void SegmentIndex::cut(std::uint64_t position) {
