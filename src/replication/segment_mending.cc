@@ -78,10 +78,11 @@ class Walk {
   /// Batches from the one that has `offset` on. Nothing if no replica has that batch.
   io::Flow<std::optional<Piece>> read(Offset offset, std::size_t max_bytes) {
     storage::Segment* const own = sources_ == Sources::kOwnAndHolders ? store_.find(segment_.key) : nullptr;
-    if (own != nullptr && offset < own->durable_end()) {
+    const Offset end = own == nullptr || own->damaged() ? segment_.end : std::min(segment_.end, own->durable_end());
+    if (own != nullptr && offset < end) {
       const auto batches = co_await io::completion<Result<storage::Batches>>([&](auto done) {
-        own->read_for({.disk_class = io::DiskClass::kRepair, .uncached = true}, offset,
-                      std::min(segment_.end, own->durable_end()), max_bytes, std::move(done));
+        own->read_for({.disk_class = io::DiskClass::kRepair, .uncached = true}, offset, end, max_bytes,
+                      std::move(done));
       });
       if (auto piece = accept(batches, offset)) co_return piece;
     }
@@ -110,16 +111,21 @@ class Walk {
     result_.lacks_batches |= !is_written && piece.end > wanted_from_;
   }
 
-  /// No replica has the batch at `gap`. Takes the batches between it and the next entry of the index from behind, and
-  /// returns that entry.
+  /// No replica has the batch at `gap`. Takes the batches between it and the next known boundary from behind, and
+  /// returns that boundary.
   io::Flow<OffsetPosition> pass_gap(OffsetPosition gap) {
     storage::Segment* const own = store_.find(segment_.key);
-    const auto later = own != nullptr ? own->next_indexed(gap.offset) : Result<OffsetPosition>(gap);
-    if (!later) result_.is_conclusive = false;
+    std::optional<OffsetPosition> later;
+    if (own != nullptr) {
+      const auto found = co_await io::completion<Result<std::optional<OffsetPosition>>>(
+          [&](auto done) { own->find_past_damage(gap.offset, std::move(done)); });
+      if (!found) result_.is_conclusive = false;
+      later = found.value_or(std::nullopt);
+    }
     if (!later || later->offset <= gap.offset || later->offset > segment_.end) {
       // The file here ends before the gap does. A holder whose file has the last batch can tell where it ends.
       const bool is_left_to_holder = (co_await read(before(segment_.end), 1)).has_value();
-      if (!is_left_to_holder) note_missing({gap.offset, segment_.end});
+      if (!is_left_to_holder) co_await note_gaps_within({gap.offset, segment_.end});
       result_.lacks_batches |= segment_.end > wanted_from_;
       co_return OffsetPosition{segment_.end, gap.position};
     }

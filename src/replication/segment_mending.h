@@ -2,7 +2,7 @@
 // different places still have every record between them, so each takes the batches that it lacks from the others.
 //
 // A batch has the same position in all replicas' files. Past a batch that no replica has, the positions are found from
-// behind, starting at the next entry of the index.
+// behind, starting at the next batch that is intact here.
 //
 // Loop thread only.
 #pragma once

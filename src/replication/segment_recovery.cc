@@ -140,6 +140,11 @@ io::Flow<> SegmentRecovery::await_responses(const std::vector<NodeId>& nodes) {
   while (waiting && !std::ranges::all_of(nodes, responded)) co_await progress_.next();
 }
 
+bool SegmentRecovery::is_damaged_from_start() {
+  const auto replica = replicas_.follower(options_.key, options_.base);
+  return replica && (*replica)->segment().damaged() && (*replica)->segment().end() == options_.base;
+}
+
 io::Flow<> SegmentRecovery::fence(NodeId node) {
   const bool own = node == options_.self;
   RetryDelay delay(kFirstFenceDelay, kMaxFenceDelay);
@@ -149,6 +154,10 @@ io::Flow<> SegmentRecovery::fence(NodeId node) {
     auto response =
         co_await io::completion<Result<FenceResponse>>([&](auto done) { send_fence(node, std::move(done)); });
     if (!done_) co_return;  // the recovery has ended
+    if (own && options_.lose_data && response && !given_up && is_damaged_from_start()) {
+      // As an empty segment its file would soon be deleted, with the intact records after the damage.
+      response = fail(ErrorCode::kCorrupt, "its first batch is damaged or lost");
+    }
     if (!response && response.error().code == ErrorCode::kCorrupt) {
       if (options_.lose_data && !std::exchange(given_up, true)) {
         log::warn("topic {} segment {}: the replica of node {} is given up: {}",

@@ -155,7 +155,7 @@ Result<storage::Segment*> SealedReader::open_local(PartitionId partition, const 
   if (opened->end() >= segment.end) return opened;
   damaged_(key);
   // What is left of a short file is read, since the other replicas may be damaged there.
-  if (from < opened->end()) return opened;
+  if (from < opened->end() || opened->damaged()) return opened;
   return fail(ErrorCode::kCorrupt, fmt::format("topic {} segment {}: the file here ends at {}, not at {}",
                                                now ? now->name : "(deleted)", segment.id, opened->end(), segment.end));
 }
@@ -164,7 +164,7 @@ void SealedReader::read_local(PartitionId partition, const metadata::SegmentInfo
                               std::size_t max_bytes, storage::BatchesDone done, storage::ReadPurpose purpose) {
   auto opened = open_local(partition, segment, from);
   if (!opened) return done(fail(opened.error()));
-  const Offset end = std::min(segment.end, (*opened)->end());
+  const Offset end = (*opened)->damaged() ? segment.end : std::min(segment.end, (*opened)->end());
   (*opened)->read_for(purpose, from, end, max_bytes, std::move(done));
 }
 

@@ -47,6 +47,7 @@ struct OffsetPosition {
 /// Whole batches, in order. The first may begin before the offset asked for.
 using Batches = std::vector<SharedBytes>;
 using BatchesDone = std::move_only_function<void(Result<Batches>)>;
+using BoundaryDone = std::move_only_function<void(Result<std::optional<OffsetPosition>>)>;
 using OffsetDone = std::move_only_function<void(Result<Offset>)>;
 
 /// The records' own timestamps, which need not increase.
@@ -133,8 +134,9 @@ class Segment {
   virtual void watch(std::move_only_function<void()> changed) = 0;
 
   /// Batches that hold records in [from, limit), up to about `max_bytes` but at least one batch when there is one;
-  /// empty when from >= limit. kOffsetOutOfRange when from < base() or limit > end(). `done` may run before read()
-  /// returns.
+  /// empty when from >= limit. kOffsetOutOfRange when from < base() or limit > end(). If the segment is damaged(),
+  /// `limit` may be the end that it was sealed with, since the file may have intact batches after end(). `done` may run
+  /// before read() returns.
   virtual void read(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) = 0;
 
   /// As read(), which is for clients and followers, with another purpose.
@@ -146,8 +148,9 @@ class Segment {
   virtual Status overwrite(std::uint64_t /*position*/, const Batches& /*batches*/) {
     return fail(ErrorCode::kUnsupported);
   }
-  /// Blocking. The first batch after `offset` that the index names, or else the end of the file.
-  virtual Result<OffsetPosition> next_indexed(Offset /*offset*/) { return fail(ErrorCode::kUnsupported); }
+  /// The first known boundary after the damaged batch that has `offset`: an intact batch, an entry of the index, or the
+  /// end of the file. Nothing if the file ends in the damage. `done` may run before the call returns.
+  virtual void find_past_damage(Offset /*offset*/, BoundaryDone done) { done(fail(ErrorCode::kUnsupported)); }
   /// Blocking. Checks the index file, and replaces it if it is damaged. `rebuilt` is a new index of the batches from
   /// base() on. Returns what was damaged; empty when nothing was.
   virtual Result<std::string> mend_index(const SegmentIndex& /*rebuilt*/) { return {}; }

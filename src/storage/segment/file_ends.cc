@@ -11,14 +11,17 @@
 namespace walrus::storage {
 namespace {
 
-/// Whether the second batch begins with the offset at which the first one says that it ends.
-bool second_batch_follows_first(io::File& data_file) {
-  std::string first(kBatchHeaderBytes, '\0');
-  std::string second(kBatchHeaderBytes, '\0');
-  if (data_file.read(0, first.data(), first.size()) != first.size()) return false;
-  const ClaimedExtent claimed(first.data());
-  if (data_file.read(claimed.bytes, second.data(), second.size()) != second.size()) return false;
-  return ClaimedExtent(second.data()).base == claimed.base + claimed.offsets;
+std::optional<ClaimedExtent> extent_at(io::File& data_file, std::uint64_t position) {
+  std::string header(kBatchHeaderBytes, '\0');
+  if (data_file.read(position, header.data(), header.size()) != header.size()) return std::nullopt;
+  return ClaimedExtent(header.data());
+}
+
+/// The base offset of the batch at `position`, if the next batch begins with the offset at which that one ends.
+std::optional<Offset> confirmed_base(io::File& data_file, std::uint64_t position) {
+  const auto batch = extent_at(data_file, position);
+  const auto next = batch ? extent_at(data_file, position + batch->bytes) : std::nullopt;
+  return next && next->base == batch->base + batch->offsets ? std::optional(Offset(batch->base)) : std::nullopt;
 }
 
 }  // namespace
@@ -36,8 +39,12 @@ Result<std::int64_t> read_first_timestamp(io::File& data_file, const std::string
   return fail(ErrorCode::kCorrupt, fmt::format("{}: begins with offset {}, not {}", path, found, base));
 }
 
+bool begins_with_another_offset(io::File& data_file, Offset base) {
+  return confirmed_base(data_file, 0).value_or(base) != base;
+}
+
 Result<Offset> read_base(io::Disk& disk, io::File& data_file, const std::string& path) {
-  if (second_batch_follows_first(data_file)) return first_offset(data_file);
+  if (confirmed_base(data_file, 0)) return first_offset(data_file);
   const std::string index_path = path.substr(0, path.rfind('.')) + ".idx";
   const auto index = disk.open(index_path, {.mode = io::OpenOptions::Mode::kRead}, nullptr);
   std::string header(SegmentIndex::kItemBytes, '\0');
@@ -47,6 +54,9 @@ Result<Offset> read_base(io::Disk& disk, io::File& data_file, const std::string&
                              limits::kIndexIntervalBytes);
     if (named.encode_header() == header) return Offset(field(2));
   }
+  const auto first = extent_at(data_file, 0);
+  const auto second = first ? confirmed_base(data_file, first->bytes) : std::nullopt;
+  if (second && second->value() >= first->offsets) return Offset(second->value() - first->offsets);
   return first_offset(data_file);
 }
 

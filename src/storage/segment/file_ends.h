@@ -13,8 +13,12 @@ namespace walrus::storage {
 /// The timestamp of the first record. kCorrupt unless the file begins with a batch at `base`.
 Result<std::int64_t> read_first_timestamp(io::File& data_file, const std::string& path, Offset base);
 
+/// Whether the file begins with a batch at another offset than `base`, which the second batch confirms.
+bool begins_with_another_offset(io::File& data_file, Offset base);
+
 /// The base of the segment file at `path`, for tools that lack the metadata. No CRC covers the offset of a batch. So
-/// unless the second batch confirms it, the header of the file's index decides, if that is intact.
+/// unless the second batch confirms it, the header of the file's index decides, if that is intact, or else the
+/// second batch, if the third confirms it.
 Result<Offset> read_base(io::Disk& disk, io::File& data_file, const std::string& path);
 
 /// The footer of the index file, if it fits a segment file of `data_size`. Then nothing else has to be read. `index` is

@@ -190,18 +190,18 @@ void LocalSegment::end_catch_up() {
 }
 
 void LocalSegment::read_for(ReadPurpose purpose, Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) {
-  if (from < base_ || limit > end()) {
+  if (from < base_ || (limit > end() && !damaged_)) {
     return done(fail(ErrorCode::kOffsetOutOfRange,
                      fmt::format("offsets {} to {}; the segment has {} to {}", from, limit, base_, end())));
   }
   if (from >= limit) return done(Batches{});
-  if (from >= written().offset) return done(tail_.read(from, limit, max_bytes));
+  if (from >= written().offset && !damaged_) return done(tail_.read(from, limit, max_bytes));
+  const Offset in_file = damaged_ ? limit : std::min(limit, written().offset);
   if (purpose.uncached) {
-    const Offset in_file = std::min(limit, written().offset);
     return std::make_shared<SegmentRead>(file_, purpose.disk_class, from, in_file, max_bytes, std::move(done))
         ->start_uncached();
   }
-  if (limit <= written().offset) return file_->read(purpose.disk_class, from, limit, max_bytes, std::move(done));
+  if (limit == in_file) return file_->read(purpose.disk_class, from, limit, max_bytes, std::move(done));
   file_->read(purpose.disk_class, from, written().offset, max_bytes,
               [weak = weak_from_this(), limit, max_bytes, done = std::move(done)](Result<Batches> read) mutable {
                 if (const auto self = weak.lock(); self && read) self->continue_in_tail(*read, limit, max_bytes);
@@ -215,15 +215,16 @@ Status LocalSegment::overwrite(std::uint64_t position, const Batches& batches) {
   for (const SharedBytes& batch : batches) bytes.append(batch.view());
   if (position >= written().position || cutting()) return fail(ErrorCode::kConflict, "the file ends before them");
   bytes.resize(std::min<std::uint64_t>(bytes.size(), written().position - position));
-  WALRUS_ASSIGN(const auto file, context_->disk.open(layout::segment_log(context_->directory, key_),
-                                                     {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr));
+  const std::string path = layout::segment_log(context_->directory, key_);
+  context_->surveys.forget(path);
+  WALRUS_ASSIGN(const auto file, context_->disk.open(path, {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr));
   WALRUS_TRY(file->write(position, bytes));
   return file->sync();
 }
 
-Result<OffsetPosition> LocalSegment::next_indexed(Offset offset) {
-  if (closed_) return fail(*closed_);
-  return file_->next_indexed(offset);
+void LocalSegment::find_past_damage(Offset offset, BoundaryDone done) {
+  if (closed_) return done(fail(*closed_));
+  file_->find_past_damage(offset, std::move(done));
 }
 
 Result<std::string> LocalSegment::mend_index(const SegmentIndex& rebuilt) {

@@ -13,6 +13,7 @@
 #include "storage/options.h"
 #include "storage/promises/shard_promises.h"
 #include "storage/segment.h"
+#include "storage/segment/damage_surveys.h"
 #include "storage/segment/file_cache.h"
 #include "storage/segment/index_cache.h"
 #include "storage/segment/read_ahead.h"
@@ -37,6 +38,7 @@ struct SegmentContext {
   ReadBudget read_files{std::max(options.max_segment_files / 8, kMinReadFiles)};
   ReadAhead read_ahead{loop, queue, options.read_ahead_bytes};
   IndexCache indexes{options.max_index_bytes};
+  DamageSurveys surveys{disk, loop};
   Status takes_appends = {};           ///< ShardStore::refuse_appends()
   AppendObserver* observer = nullptr;  ///< ShardStore::observe_appends()
   bool gone = false;
@@ -54,6 +56,7 @@ struct SegmentContext {
     read_buffers.clear();
     read_files.clear();
     read_ahead.clear();
+    surveys.close();
   }
 };
 

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/assert.h"
@@ -49,8 +50,9 @@ Result<SegmentFile::Found> SegmentFile::examine(io::File& data_file, std::uint64
   if (size == 0) return Found{.end = written_};
   const Result<std::int64_t> first = read_first_timestamp(data_file, data_path_, base_);
   WALRUS_ASSIGN(const auto footer, read_footer(context_->disk, index_path_, index_, size));
-  // With a footer the file is known, and damage in its first batch is like damage in any other.
-  if (!first && !(footer && first.error().code == ErrorCode::kCorrupt)) return fail(first.error());
+  if (!first && first.error().code != ErrorCode::kCorrupt) return fail(first.error());
+  // Damage in the first batch is like damage in any other.
+  if (!first && !footer && begins_with_another_offset(data_file, base_)) return fail(first.error());
   if (!first) context_->options.on_read_error(key_);
   const std::int64_t first_ms = first.value_or(0);
   if (footer) {
@@ -82,7 +84,8 @@ Result<SegmentFile::Found> SegmentFile::examine(io::File& data_file, std::uint64
                                            }));
   Found found{.end = scan.end, .hash = index_.hash()};
   if (scan.end.position > 0) found.times = TimeRange{first_ms, index_.max_timestamp_ms()};
-  if (!scan.damage.empty()) {
+  ends_at_damage_ = !scan.damage.empty();
+  if (ends_at_damage_) {
     found.damage =
         fmt::format("{}, from offset {}: {}", position_text(scan.end.position), scan.end.offset, scan.damage);
   }
@@ -241,15 +244,32 @@ OffsetPosition SegmentFile::locate(Offset offset) const {
   return read_ends_.nearest(offset, {entry.offset, entry.position});
 }
 
-Result<OffsetPosition> SegmentFile::next_indexed(Offset offset) {
-  WALRUS_TRY(load_index_now());
-  return index_.boundary_after(offset).value_or(written_);
+/// The interval of the index that has `offset`, or all after the damage at which the segment ends.
+DamageSurveys::FilePart SegmentFile::part_with(Offset offset) const {
+  if (offset >= written_.offset)
+    return {data_path_, written_, ends_at_damage_ ? std::nullopt : std::optional(written_.position)};
+  const IndexEntry entry = index_.find(offset);
+  return {data_path_, {entry.offset, entry.position}, std::min(index_.position_after(offset), written_.position)};
+}
+
+void SegmentFile::find_past_damage(Offset offset, BoundaryDone done) {
+  if (const Status loaded = load_index_now(); !loaded) return done(fail(loaded.error()));
+  std::optional<OffsetPosition> later;
+  if (offset < written_.offset) later = index_.boundary_after(offset).value_or(written_);
+  auto on_run = [offset, later, done = std::move(done)](const Result<std::optional<IntactRun>>& found) mutable {
+    if (!found && found.error().code == ErrorCode::kOverloaded) return done(fail(found.error()));
+    const std::optional<IntactRun> run = found.value_or(std::nullopt);
+    const bool is_between = run && run->begin.offset > offset && (!later || run->begin.offset < later->offset);
+    done(is_between ? run->begin : later);
+  };
+  context_->surveys.find(part_with(offset), offset, std::move(on_run));
 }
 
 Status SegmentFile::remove() {
   const std::string directory = layout::topic_directory(context_->directory, key_.partition);
   failure_ = Error{ErrorCode::kNotFound, data_path_ + " was removed"};
   context_->lengths.lower(key_, 0);
+  context_->surveys.forget(data_path_);
   dirty_.reset();
   writer_.close();
   index_ = SegmentIndex(key_, base_, context_->options.index_interval_bytes);  // the flusher may hold this object long

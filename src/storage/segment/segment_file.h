@@ -51,8 +51,8 @@ class SegmentFile final : public std::enable_shared_from_this<SegmentFile>, priv
   SegmentFile(std::shared_ptr<SegmentContext> context, SegmentKey key, Offset base);
   ~SegmentFile() { context_->indexes.note(*this, 0, false); }
 
-  /// Blocking. Reads the index and checks the batches after its last entry. kCorrupt when a file without a complete
-  /// index does not begin with a batch, or begins with another offset than the segment.
+  /// Blocking. Reads the index and checks the batches after its last entry. kCorrupt when the file is that of a
+  /// segment with another base offset.
   Result<Found> open();
 
   /// The end of the last batch written, and of the last one known to be durable in the file.
@@ -93,8 +93,8 @@ class SegmentFile final : public std::enable_shared_from_this<SegmentFile>, priv
   /// As Segment::read(), for the batches in the file.
   void read(io::DiskClass disk_class, Offset from, Offset limit, std::size_t max_bytes, BatchesDone done);
 
-  /// As Segment::next_indexed().
-  Result<OffsetPosition> next_indexed(Offset offset);
+  /// As Segment::find_past_damage().
+  void find_past_damage(Offset offset, BoundaryDone done);
 
   /// Where to start looking for the first record at or after this time.
   void find_time(std::int64_t timestamp_ms, std::move_only_function<void(Offset)> done);
@@ -128,6 +128,7 @@ class SegmentFile final : public std::enable_shared_from_this<SegmentFile>, priv
   bool try_drop_index() override;
   Status cut_files(OffsetPosition to);
   OffsetPosition locate(Offset offset) const;
+  DamageSurveys::FilePart part_with(Offset offset) const;
 
   const std::shared_ptr<SegmentContext> context_;
   const SegmentKey key_;
@@ -140,6 +141,7 @@ class SegmentFile final : public std::enable_shared_from_this<SegmentFile>, priv
   OffsetPosition synced_;
   FileCache::FilePtr dirty_;  // the open file while it holds writes that are not synced
   PageWriter writer_{*context_, data_path_};
+  bool ends_at_damage_ = false;  // the file goes on after written_
   bool appending_ = false;
   bool name_synced_ = false;
   bool cut_unsynced_ = false;

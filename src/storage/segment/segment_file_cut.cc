@@ -59,6 +59,7 @@ Status SegmentFile::cut_files(OffsetPosition to) {
   synced_ = {base_, 0};
   cut_unsynced_ = true;
   read_ends_ = {};
+  context_->surveys.forget(data_path_);
   ++content_id_;
   index_.cut(to.position);
   const IndexEntry last = index_.last_before(to.position);

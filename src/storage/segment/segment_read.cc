@@ -1,19 +1,19 @@
 #include "storage/segment/segment_read.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "base/assert.h"
 #include "storage/direct_read.h"
-#include "storage/segment/batch_search.h"
 
 namespace walrus::storage {
 namespace {
 
 /// In intervals of the index. A smaller read brings the rest of a piece of the disk's scheduler with it.
 constexpr std::size_t kIntervalsOfALargeRead = 4;
-/// A disk can take seconds to give up on a bad sector.
-constexpr int kMaxBadSectorsOfASearch = 16;
+constexpr int kMaxSurveysOfARead = 2;
 
 /// The bytes from `position` to the end of the sector in which `size` of them end.
 std::size_t up_to_sector_end(std::uint64_t position, std::size_t size) {
@@ -39,6 +39,10 @@ void SegmentRead::start_uncached() {
 }
 
 void SegmentRead::start() {
+  if (!run_ && from_ >= segment_->written_.offset && segment_->ends_at_damage_) {
+    return ask_survey(
+        {ErrorCode::kCorrupt, fmt::format("{}: no intact batch has offset {}", segment_->data_path_, from_)});
+  }
   ReadBudget& files = segment_->context_->read_files;
   if (files.try_reserve(class_, 1)) return open_and_read();
   // Posted, since a read that fails at once would begin the next from within its own call.
@@ -58,8 +62,9 @@ void SegmentRead::open_and_read() {
   if (is_missing) return finish(fail(ErrorCode::kCorrupt, segment_->missing_file().detail));
   if (!file) return finish(fail(file.error()));
   file_ = std::move(*file);
-  location_ = segment_->locate(from_);
-  end_ = segment_->written_.position;
+  location_ = run_ ? segment_->read_ends_.nearest(from_, run_->begin) : segment_->locate(from_);
+  written_ = segment_->written_.position;
+  end_ = run_ && segment_->ends_at_damage_ ? std::max(written_, run_->end.position) : written_;
   if (location_.position >= end_) return finish(damaged("the file ends before its last offset"));
   // Unless the read begins at a known batch, its first batch is somewhere in the next interval of the index.
   sequential_ = location_.offset == from_;
@@ -103,12 +108,12 @@ void SegmentRead::queue_piece(std::size_t size) {
 
 /// The file was cut while this read was in flight, or another program has changed it.
 void SegmentRead::on_short_file() {
-  if (segment_->written_.position >= end_) {
+  if (segment_->written_.position >= written_) {
     return finish(damaged("the file has become shorter: another program has changed it"));
   }
   batches_.clear();
   collected_ = 0;
-  search_.reset();
+  run_.reset();
   open_and_read();
 }
 
@@ -117,12 +122,11 @@ void SegmentRead::on_piece(const Result<SharedBytes>& read, std::size_t wanted) 
   segment_->context_->read_buffers.release(class_, wanted);
   if (read && read->size() < wanted) {
     // If another program has cut the file, the batches before the cut are still good.
-    if (search_ || read->size() == 0 || segment_->written_.position < end_) return on_short_file();
+    if (read->size() == 0 || segment_->written_.position < written_) return on_short_file();
     end_ = location_.position + read->size();
   }
   if (!read && read.error().code != ErrorCode::kIo) return finish(fail(read.error()));
   if (!read && !std::exchange(by_sectors_, true)) return read_piece(0);
-  if (search_) return search_in(read, wanted);
   if (!read) return on_fault(read.error());
   take_batches(*read);
 }
@@ -148,33 +152,25 @@ void SegmentRead::take_batches(const SharedBytes& piece) {
 /// Undamaged batches are returned. The next read begins with the damaged one, and fails.
 void SegmentRead::on_fault(Error error) {
   if (!batches_.empty()) return finish({});
-  // The index may have been cut meanwhile.
-  const std::uint64_t begin = segment_->locate(from_).position;
-  if (sequential_ || begin >= end_ || segment_->written_.position < end_ || std::exchange(has_searched_, true)) {
-    return finish(fail(std::move(error)));
-  }
-  const OffsetPosition later = segment_->index_.boundary_after(from_).value_or(segment_->written_);
-  const std::uint64_t end = std::min({later.position, end_, begin + limits::kSegmentReadBytes});
-  search_ = std::make_unique<Search>(begin, end, later, std::move(error));
-  location_.position = begin;
-  needed_ = 0;
-  read_piece(static_cast<std::size_t>(end - begin));
+  if (segment_->written_.position < written_) return finish(fail(std::move(error)));
+  // A fault in a run that a survey has found intact is newer than that survey.
+  if (run_) segment_->context_->surveys.forget(segment_->data_path_);
+  if (sequential_ || surveys_ >= kMaxSurveysOfARead) return finish(fail(std::move(error)));
+  segment_->context_->read_files.release(class_, 1);
+  file_.reset();
+  ask_survey(std::move(error));
 }
 
-void SegmentRead::search_in(const Result<SharedBytes>& read, std::size_t wanted) {
-  if (read) {
-    search_->bytes.append(read->view());
-  } else {
-    search_->bytes.append(wanted, '\0');
-    ++search_->bad_sectors;
-  }
-  location_.position += wanted;
-  if (location_.position < search_->end && search_->bad_sectors < kMaxBadSectorsOfASearch) return read_piece(0);
-  const std::unique_ptr<Search> search = std::move(search_);
-  const auto found = find_batch_from_behind(search->bytes, search->begin, search->later, from_);
-  if (!found) return finish(fail(search->cause));
-  location_ = *found;
-  read_piece(max_bytes_);
+void SegmentRead::ask_survey(Error cause) {
+  ++surveys_;
+  auto on_run = [self = shared_from_this(), cause = std::move(cause)](Result<std::optional<IntactRun>> run) {
+    if (!run && run.error().code == ErrorCode::kOverloaded) return self->report(fail(run.error()));
+    self->run_ = run.value_or(std::nullopt);
+    if (!self->run_ || self->run_->begin.offset > self->from_) return self->report(fail(cause));
+    self->needed_ = 0;
+    self->start();
+  };
+  segment_->context_->surveys.find(segment_->part_with(from_), from_, std::move(on_run));
 }
 
 Result<SegmentRead::Step> SegmentRead::take_batch(const SharedBytes& piece, std::size_t at) {
@@ -213,7 +209,11 @@ std::unexpected<Error> SegmentRead::damaged(const std::string& what) const {
 
 void SegmentRead::finish(Status status) {
   segment_->context_->read_files.release(class_, 1);
-  const bool has_met_fault = status ? by_sectors_ || has_searched_ : is_fault_of_file(status.error());
+  report(std::move(status));
+}
+
+void SegmentRead::report(Status status) {
+  const bool has_met_fault = status ? by_sectors_ || surveys_ > 0 : is_fault_of_file(status.error());
   if (has_met_fault) segment_->context_->options.on_read_error(segment_->key_);
   if (!status) return done_(fail(status.error()));
   segment_->read_ends_.add(location_);

@@ -2,10 +2,12 @@
 // blocking the loop. The batches are slices of the pieces that were read. Each is checked before it is returned.
 //
 // Damage fails only the reads that begin with a damaged batch. After an I/O error the read goes on in small pieces, up
-// to the bad sector. If damage lies between the entry of the index and the wanted batch, that is sought from behind.
+// to the bad sector. If damage lies between the entry of the index and the wanted batch, a survey finds that batch
+// (damage_surveys.h). So it does past the damage at which open() has ended the segment.
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "storage/segment/segment_file.h"
@@ -29,11 +31,12 @@ class SegmentRead : public std::enable_shared_from_this<SegmentRead> {
   void on_piece(const Result<SharedBytes>& read, std::size_t wanted);
   void take_batches(const SharedBytes& piece);
   void on_fault(Error error);
-  void search_in(const Result<SharedBytes>& read, std::size_t wanted);
+  void ask_survey(Error cause);
   enum class Step { kNext, kDone, kNeedMore };
   Result<Step> take_batch(const SharedBytes& piece, std::size_t at);
   std::unexpected<Error> damaged(const std::string& what) const;
   void finish(Status status);
+  void report(Status status);
   void read_ahead();
 
   const std::shared_ptr<SegmentFile> segment_;
@@ -47,23 +50,15 @@ class SegmentRead : public std::enable_shared_from_this<SegmentRead> {
   FileCache::FilePtr file_;
   OffsetPosition location_;    // of the next batch
   bool sequential_ = false;    // the read begins at a known batch, probably where another one has ended
-  std::uint64_t end_ = 0;      // end of the file's batches when the read started
+  std::uint64_t written_ = 0;  // end of the file's batches when the read started
+  std::uint64_t end_ = 0;      // end of those that it may read
   std::size_t needed_ = 0;     // size of a batch that the last piece had only a part of
   std::size_t collected_ = 0;  // bytes in batches_
   Batches batches_;
 
-  /// The part of the file in which the wanted batch is sought from behind.
-  struct Search {
-    std::uint64_t begin = 0;
-    std::uint64_t end = 0;
-    OffsetPosition later;  // the next entry of the index, or the end of the file
-    Error cause;
-    std::string bytes = {};  // as far as they were read; zeros in place of a bad sector
-    int bad_sectors = 0;
-  };
-  bool by_sectors_ = false;  // after an I/O error, a piece ends with the last sector that is needed
-  bool has_searched_ = false;
-  std::unique_ptr<Search> search_;
+  bool by_sectors_ = false;       // after an I/O error, a piece ends with the last sector that is needed
+  int surveys_ = 0;               // how many were asked
+  std::optional<IntactRun> run_;  // the one that has `from_`, by the last survey
 };
 
 }  // namespace walrus::storage

@@ -4,8 +4,10 @@
 
 #include <algorithm>
 #include <deque>
+#include <span>
 #include <utility>
 
+#include "base/bytes.h"
 #include "base/limits.h"
 #include "io/stored_file.h"
 #include "storage/segment/claimed_extent.h"
@@ -22,13 +24,15 @@ constexpr std::size_t kMaxComparedChains = 256;
 /// The piece of the file that is in memory.
 class Piece {
  public:
-  Piece(io::File& file, std::uint64_t size) : file_(file), size_(size) {}
+  Piece(io::File& file, std::uint64_t size, const std::atomic<bool>* stop = nullptr)
+      : file_(file), size_(size), stop_(stop) {}
 
   /// Bytes from `position`: at least `min_bytes` unless the file ends before. kCorrupt if they have a bad sector.
   Result<std::string_view> at(std::uint64_t position, std::size_t min_bytes) {
     const std::uint64_t there = size_ - std::min(position, size_);
     min_bytes = static_cast<std::size_t>(std::min<std::uint64_t>(min_bytes, there));
     if (position < start_ || position + min_bytes > start_ + bytes_.size()) {
+      if (stop_ != nullptr && *stop_) return fail(ErrorCode::kShuttingDown);
       const std::size_t wanted = std::max(min_bytes, kPieceBytes);
       bytes_.resize(static_cast<std::size_t>(std::min<std::uint64_t>(wanted, there)));
       start_ = position;
@@ -63,6 +67,7 @@ class Piece {
   static constexpr std::size_t kPieceBytes = 256 * limits::kKiB;
   io::File& file_;
   const std::uint64_t size_;
+  const std::atomic<bool>* const stop_;
   std::string bytes_;
   std::uint64_t start_ = 0;
   bool met_bad_sector_ = false;
@@ -74,7 +79,7 @@ Result<BatchHeader> checked_batch(Piece& piece, std::uint64_t position) {
   if (bytes.size() >= 12) {
     // parse_batch_header() needs the whole batch: read it, unless its length is impossible.
     const std::uint64_t length = std::uint64_t{load_big<std::uint32_t>(bytes.data() + 8)} + 12;
-    if (length > bytes.size() && length < INT32_MAX) {
+    if (length > bytes.size() && length <= limits::kMaxPeerMessageBytes) {
       WALRUS_ASSIGN(bytes, piece.at(position, static_cast<std::size_t>(length)));
     }
   }
@@ -120,6 +125,17 @@ Result<std::optional<OffsetPosition>> end_by_header(Piece& piece, OffsetPosition
   return OffsetPosition{at.offset + claimed.offsets, at.position + claimed.bytes};
 }
 
+/// As end_by_header(), for a batch whose only damage is its base offset, which no CRC covers. The next header, or the
+/// end of the file, must confirm that.
+Result<std::optional<OffsetPosition>> end_despite_base(Piece& piece, OffsetPosition at, std::uint64_t size) {
+  const auto batch = checked_batch(piece, at.position);
+  if (!batch && batch.error().code != ErrorCode::kCorrupt) return fail(batch.error());
+  if (!batch) return std::nullopt;
+  const OffsetPosition end{at.offset + (batch->end_offset() - batch->base_offset), at.position + batch->size};
+  WALRUS_ASSIGN(const auto after, end_by_header(piece, end));
+  return after || end.position == size ? std::optional(end) : std::nullopt;
+}
+
 /// Batches whose headers follow each other.
 struct Chain {
   OffsetPosition begin;
@@ -140,7 +156,10 @@ bool ends_with_cut_header(Piece& piece, const Chain& chain, std::uint64_t size) 
 Result<Chain> follow_headers(Piece& piece, OffsetPosition begin, std::uint64_t size) {
   Chain chain{.begin = begin, .end = begin};
   for (OffsetPosition last = begin; !chain.is_proven;) {
-    WALRUS_ASSIGN(const auto next, end_by_header(piece, chain.end));
+    WALRUS_ASSIGN(auto next, end_by_header(piece, chain.end));
+    if (!next) {
+      WALRUS_ASSIGN(next, end_despite_base(piece, chain.end, size));
+    }
     if (!next) {
       chain.is_proven = ends_with_cut_header(piece, chain, size);
       // No header confirms the length of the last batch, which may reach over intact ones.
@@ -153,6 +172,16 @@ Result<Chain> follow_headers(Piece& piece, OffsetPosition begin, std::uint64_t s
         next->position >= size || (chain.batches > 1 && next->position - begin.position >= kProvenChainBytes);
   }
   return chain;
+}
+
+/// Whether the bytes before the chain give its length, as those before a record's key, value or header do.
+bool has_length_prefix(Piece& piece, const Chain& chain) {
+  constexpr std::size_t kMaxVarintBytes = 10;
+  char varint[kMaxVarintBytes];
+  const auto length = static_cast<std::int64_t>(chain.end.position - chain.begin.position);
+  const std::string_view prefix(varint, store_varint(varint, length));
+  return chain.begin.position >= prefix.size() &&
+         piece.at(chain.begin.position - prefix.size(), prefix.size()).value_or("").starts_with(prefix);
 }
 
 /// Whether the first of the chains fits its neighbours, and so belongs to the segment.
@@ -171,18 +200,7 @@ bool is_plausible(const std::deque<Chain>& chains, const std::optional<Chain>& r
          ((fits(chains[1]) || outweighs(chains[1])) && (!chains.back().is_proven || fits(chains.back())));
 }
 
-}  // namespace
-
-Result<Offset> first_offset(io::File& file) {
-  std::string bytes(kBatchHeaderBytes, '\0');
-  const auto read = io::read_stored_bytes(file, 0, bytes.data(), bytes.size());
-  if (!read && read.error().code != ErrorCode::kCorrupt) return fail(read.error());
-  if (read != bytes.size() || bytes[16] != 2) return Offset();
-  return Offset(load_big<std::uint64_t>(bytes.data()));
-}
-
-Result<ScanEnd> scan_batches(io::File& file, OffsetPosition from, std::uint64_t size, const BatchVisitor& visit) {
-  Piece piece(file, size);
+Result<ScanEnd> scan_in(Piece& piece, OffsetPosition from, std::uint64_t size, const BatchVisitor& visit) {
   ScanEnd result{.end = from};
   while (result.end.position < size) {
     const auto batch = checked_batch(piece, result.end.position);
@@ -202,14 +220,14 @@ Result<ScanEnd> scan_batches(io::File& file, OffsetPosition from, std::uint64_t 
   return result;
 }
 
-Result<std::optional<OffsetPosition>> find_next_batch(io::File& file, OffsetPosition damaged, std::uint64_t size) {
-  Piece piece(file, size);
+Result<std::optional<OffsetPosition>> find_next_in(Piece& piece, OffsetPosition damaged, std::uint64_t size,
+                                                   bool may_be_cut) {
   std::optional<Offset> after_cut;
   // If only bodies are damaged, the headers lead to the next batch.
   for (OffsetPosition at = damaged;;) {
     WALRUS_ASSIGN(const auto next, end_by_header(piece, at));
     // If the file was cut within the batch, all that follows are its records. Otherwise its length is damaged.
-    if (next && next->position > size) after_cut = next->offset;
+    if (next && next->position > size && may_be_cut) after_cut = next->offset;
     if (!next || next->position > size) break;
     if (next->position == size) return std::nullopt;
     WALRUS_ASSIGN(const auto after_next, end_by_header(piece, *next));
@@ -235,9 +253,51 @@ Result<std::optional<OffsetPosition>> find_next_batch(io::File& file, OffsetPosi
     const Chain& chain = chains.front();
     const bool may_be_a_value =
         after_cut && chain.begin.offset != after_cut && !(chain.is_proven && chain.end.position <= size);
-    if (!may_be_a_value && is_plausible(chains, rejected, size)) return chain.begin;
+    if (!may_be_a_value && is_plausible(chains, rejected, size) && !has_length_prefix(piece, chain)) return chain.begin;
     rejected = chain;
   }
+}
+
+}  // namespace
+
+Result<Offset> first_offset(io::File& file) {
+  std::string bytes(kBatchHeaderBytes, '\0');
+  const auto read = io::read_stored_bytes(file, 0, bytes.data(), bytes.size());
+  if (!read && read.error().code != ErrorCode::kCorrupt) return fail(read.error());
+  if (read != bytes.size() || bytes[16] != 2) return Offset();
+  return Offset(load_big<std::uint64_t>(bytes.data()));
+}
+
+Result<ScanEnd> scan_batches(io::File& file, OffsetPosition from, std::uint64_t size, const BatchVisitor& visit) {
+  Piece piece(file, size);
+  return scan_in(piece, from, size, visit);
+}
+
+Result<std::optional<OffsetPosition>> find_next_batch(io::File& file, OffsetPosition damaged, std::uint64_t size) {
+  Piece piece(file, size);
+  return find_next_in(piece, damaged, size, /*may_be_cut=*/true);
+}
+
+Result<std::vector<IntactRun>> find_intact_runs(io::File& file, OffsetPosition from, std::optional<std::uint64_t> end,
+                                                const std::atomic<bool>& stop) {
+  WALRUS_ASSIGN(std::uint64_t size, file.size());
+  const bool may_be_cut = !end || *end > size;
+  if (!may_be_cut) size = *end;
+  if (size > from.position) file.drop_cached(from.position, size - from.position);  // the page cache can hide damage
+  Piece piece(file, size, &stop);
+  std::vector<IntactRun> runs;
+  for (std::optional<OffsetPosition> next = from; next;) {
+    const std::size_t first = runs.size();
+    const auto note = [&](const BatchHeader& batch, std::uint64_t position) {
+      if (runs.size() > first && position < runs.back().begin.position + limits::kIndexIntervalBytes) return;
+      runs.push_back({.begin = {batch.base_offset, position}, .end = {}});
+    };
+    WALRUS_ASSIGN(const ScanEnd scanned, scan_in(piece, *next, size, note));
+    for (IntactRun& run : std::span(runs).subspan(first)) run.end = scanned.end;
+    if (scanned.damage.empty()) break;
+    WALRUS_ASSIGN(next, find_next_in(piece, scanned.end, size, may_be_cut));
+  }
+  return runs;
 }
 
 }  // namespace walrus::storage

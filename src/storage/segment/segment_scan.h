@@ -1,10 +1,13 @@
 // Walks the batches of a segment file from front to back, and checks each CRC and that the offsets are consecutive.
-// Opening, recovery and inspection use it. Blocking; any thread.
+// Opening, recovery, inspection and reads past damage use it.
+// Blocking; any thread.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "io/file.h"
 #include "storage/record_batch.h"
@@ -30,5 +33,17 @@ Result<ScanEnd> scan_batches(io::File& file, OffsetPosition from, std::uint64_t 
 /// being part of the segment, such as a record's value or a misdirected block. They are passed over if their offsets
 /// or positions do not fit the batches around them.
 Result<std::optional<OffsetPosition>> find_next_batch(io::File& file, OffsetPosition damaged, std::uint64_t size);
+
+/// Intact batches that follow each other.
+struct IntactRun {
+  OffsetPosition begin;
+  OffsetPosition end;
+};
+
+/// What scan_batches() and find_next_batch() find in turns, in order, up to `end`, which is known to be the end of a
+/// batch, or else to the end of the file. A long run is listed again from a batch in each interval of an index.
+/// kShuttingDown soon after `stop` is set.
+Result<std::vector<IntactRun>> find_intact_runs(io::File& file, OffsetPosition from, std::optional<std::uint64_t> end,
+                                                const std::atomic<bool>& stop);
 
 }  // namespace walrus::storage
