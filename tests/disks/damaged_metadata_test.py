@@ -24,6 +24,7 @@ class DamagedMetadata(NodeCase):
         node = self.start()
         Client([node]).ask("REGISTER t")
         Client([node]).ask("PUT t 7")
+        Transactional(node, "only").begin("aborted").abort_transaction(60)
         raft = self.folder / "node_1/raft"
         (raft / "vote").write_text("damaged")
         self.try_cli(node, "scrub", "--wait")  # it writes all of Raft's files anew, and so a snapshot
@@ -37,7 +38,8 @@ class DamagedMetadata(NodeCase):
         for path in snapshots():
             path.write_bytes(path.read_bytes()[:-1])
         self.await_exit(self.launch(node), 6)
-        subprocess.run([WALRUSD, "--data-dir", node.folder, "--force-new-cluster"], check=True, stdout=subprocess.DEVNULL)
+        forced = subprocess.run([WALRUSD, "--data-dir", node.folder, "--force-new-cluster"], capture_output=True, text=True, check=True)
+        self.assertIn("this damage has cost nothing", forced.stdout)
         self.assertEqual(Client([self.launch(node)]).values("t"), [7])
 
     def lose_transactions(self, damage):

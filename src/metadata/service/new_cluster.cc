@@ -15,6 +15,7 @@
 #include "metadata/state/partitions/sealing.h"
 #include "metadata/state/transactions/transactions.h"
 #include "metadata/state/uuid_bytes.h"
+#include "raft/file_check.h"
 #include "raft/second_snapshot.h"
 #include "raft/snapshot.h"
 #include "raft/vote.h"
@@ -143,8 +144,9 @@ Result<NewCluster> force_new_cluster(io::Disk& disk, const NewClusterOptions& op
     return fail(ErrorCode::kRefused, fmt::format("{}: node {} is no member of a cluster", directory, self));
   }
   const raft::Members members{{.raft_id = node->raft_id, .node_id = self, .address = node->peer_address}};
+  made.lacks_entries = !gaps->empty() || (!made.damage.empty() && !raft::is_log_whole(disk, directory, witness));
   // The survivor of a cluster always lacks the end of the log, and has no better way out.
-  if (!gaps->empty() || (!made.damage.empty() && is_only_node(*made.stored, self))) {
+  if (!gaps->empty() || (made.lacks_entries && is_only_node(*made.stored, self))) {
     WALRUS_ASSIGN(made.left_out, topics_that_need_every_entry(*made.stored, options));
     WALRUS_TRY(leave_out(state, made.left_out));
   }

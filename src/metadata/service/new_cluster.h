@@ -47,6 +47,7 @@ struct NewCluster {
   ViewPtr stored;                   ///< the state as Raft's files had it
   ViewPtr continued;                ///< that state with the adopted segments
   std::vector<std::string> damage;  ///< one sentence for each fault in Raft's files
+  bool lacks_entries = false;       ///< those faults have cost entries of the log, or may have
   std::vector<TopicPtr> left_out;   ///< the topics that the lost entries are needed for; their files stay
 };
 
