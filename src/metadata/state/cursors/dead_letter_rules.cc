@@ -76,6 +76,11 @@ Status check_dead_letters(const View& view, std::string_view topic, const QueueS
                     "the dead-letter topic again as another user",
                     user.user, operation, name, note_on_groups(user)));
   };
+  if (view.access() && user.by_password && !view.access()->users.contains(user.user)) {
+    return fail(ErrorCode::kNotAllowed,
+                fmt::format("user {}, who has set the dead-letter topic, was deleted: set it again as another user",
+                            user.user));
+  }
   if (!principal_may(view, user, Operation::kRead, topic)) return lacks("read", topic);
   if (!principal_may(view, user, Operation::kWrite, dead)) return lacks("write", dead);
   if (view.access() && !view.find_partition(dead) &&
