@@ -22,6 +22,13 @@ using Json = nlohmann::json;
 
 constexpr const char* kBeingDeleted =
     "  It takes no more writes, and is deleted when the bucket has its records. topic restore cancels that.\n";
+constexpr const char* kUnconfirmedConfigs =
+    "  Its configs are unconfirmed since a forced promotion. topic alter with any config confirms them.\n";
+
+std::string remarks_on(const OrderedJson& description) {
+  return std::string(description.contains("being_deleted") ? kBeingDeleted : "") +
+         (description.contains("unconfirmed_configs") ? kUnconfirmedConfigs : "");
+}
 
 std::string cell(const Json& value) {
   if (value.is_null()) return "-";
@@ -97,7 +104,7 @@ std::string topic_summary(const OrderedJson& description, const OrderedJson& fig
                       {"  records", cell_of(figures, "records")},
                       {"  size", size_cell(figures) + " in one replica"},
                       {"  groups", cell_of(figures, "groups")}});
-  return description.contains("being_deleted") ? text + kBeingDeleted : text;
+  return text + remarks_on(description);
 }
 
 }  // namespace
@@ -219,8 +226,7 @@ std::string topic_description(const std::string& json) {
     text += fmt::format("  {:<18} {}, led by {}\n", "partitions", cell(topic["partitions"]),
                         cell(topic.value("partition_leaders", Json())));
   }
-  if (topic.contains("being_deleted")) text += kBeingDeleted;
-  text += '\n';
+  text += remarks_on(topic) + '\n';
   std::vector<TableRow> rows{{"SEGMENT", "STATE", "FROM", "TO", "LEADER", "REPLICAS", "EPOCH", "BYTES"}};
   for (const Json& segment : topic["segments"]) {
     rows.push_back(row_of(

@@ -8,6 +8,17 @@
 #include "base/text_encoding.h"
 
 namespace walrus {
+namespace {
+
+std::string_view state_of(ProblemKind kind, bool one) {
+  if (kind == ProblemKind::kUnwritable) return "cannot be written to";
+  if (kind == ProblemKind::kUnreadable) return "cannot be read in full";
+  if (kind == ProblemKind::kDeadLettersHeld) return one ? "keeps dead letters" : "keep dead letters";
+  if (kind == ProblemKind::kConfigsUnconfirmed) return one ? "has unconfirmed configs" : "have unconfirmed configs";
+  return one ? "has a bad replica" : "have a bad replica";
+}
+
+}  // namespace
 
 void PartitionCount::add(std::string_view name) {
   if (std::ranges::count(names, name) > 0) return;
@@ -35,11 +46,7 @@ std::string Problem::full_cause() const {
 std::string Problem::text() const {
   if (partitions.count == 0) return full_cause();
   const bool one = partitions.count == 1;
-  const std::string_view state = kind == ProblemKind::kUnwritable   ? "cannot be written to"
-                                 : kind == ProblemKind::kUnreadable ? "cannot be read in full"
-                                 : one                              ? "has a bad replica"
-                                                                    : "have a bad replica";
-  std::string text = fmt::format("{} {} {}", partitions.count, one ? "partition" : "partitions", state);
+  std::string text = fmt::format("{} {} {}", partitions.count, one ? "partition" : "partitions", state_of(kind, one));
   if (!partitions.names.empty()) {
     const bool has_all = partitions.names.size() >= partitions.count;
     text += fmt::format(" ({}{})", fmt::join(partitions.names, ", "), has_all ? "" : ", and others");

@@ -28,10 +28,12 @@ enum class ProblemKind : std::uint8_t {
   kRaftSuspended,
   kNotResponding,
   kOverloaded,
+  kDeadLettersHeld,
+  kConfigsUnconfirmed,  ///< after a forced promotion
 };
-inline constexpr std::array<std::string_view, 9> kProblemKindNames = {
-    "unwritable",   "unreadable",     "bad_replica",    "disk_full", "disk_failing",
-    "damaged_file", "raft_suspended", "not_responding", "overloaded"};
+inline constexpr std::array<std::string_view, 11> kProblemKindNames = {
+    "unwritable",     "unreadable",     "bad_replica", "disk_full",         "disk_failing",       "damaged_file",
+    "raft_suspended", "not_responding", "overloaded",  "dead_letters_held", "configs_unconfirmed"};
 
 /// Any number of partitions, and the names of the first ones.
 struct PartitionCount {

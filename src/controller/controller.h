@@ -83,6 +83,7 @@ class Controller {
   bool handle(NodeId from, const io::Message& message);
   /// The reply to PASSED_TIME.
   Result<io::Message> tell_passed_time() const { return time_.tell(); }
+  const PassedTime& passed_time() const { return time_.passed(); }
 
  private:
   void follow_own_degradation(const metadata::View& view);

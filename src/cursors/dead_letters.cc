@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/problems.h"
 #include "cursors/dead_letter_origin.h"
 #include "cursors/group.h"
 #include "metadata/state/cursors/dead_letter_rules.h"
@@ -32,6 +33,7 @@ Status DeadLetters::check_allowed() const {
 void DeadLetters::move_all() {
   if (group_.frozen()) return;
   std::vector<Letter> dead = queue_.dead();
+  if (dead.empty()) held_since_.reset();
   // Starts after the record that was started last, so that a record that cannot be moved does not block the others.
   std::ranges::rotate(dead, std::ranges::upper_bound(dead, last_started_, {}, &Letter::offset));
   if (const Status allowed = dead.empty() ? Status() : check_allowed(); !allowed) {
@@ -54,6 +56,8 @@ void DeadLetters::move_all() {
   next_drop_line_ = now + kDropLineInterval;
   log_dropped();
 }
+
+bool DeadLetters::is_held() const { return held_since_ && group_.context().loop.now() - *held_since_ >= kProblemAfter; }
 
 void DeadLetters::read(const Letter& letter) {
   group_.context().records.read(letter.offset, [weak = weak(), letter, generation = group_.record().generation()](
@@ -107,6 +111,7 @@ void DeadLetters::finish(Offset record, std::uint64_t generation, const Status& 
 
 void DeadLetters::on_done(Offset record, bool dropped) {
   moving_.erase(record);
+  held_since_.reset();
   if (queue_.ack(record)) {
     if (dropped && ++dropped_ <= kMaxLoggedOffsets) dropped_offsets_.push_back(record);
     group_.context().on_dead_letter(group_.name(), dropped);
@@ -124,6 +129,7 @@ void DeadLetters::retry_later(Offset record) {
 void DeadLetters::postpone(const Error& cause) {
   const io::TimePoint now = group_.context().loop.now();
   group_.context().call_at(now + kRetryMoveDelay);
+  held_since_ = held_since_.value_or(now);
   if (now < next_postponed_line_) return;
   next_postponed_line_ = now + kPostponedLineInterval;
   log::warn("{} keeps dead letters that it cannot move to {}, and tries again: {}", describe_queue(),

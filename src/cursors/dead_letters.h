@@ -2,11 +2,13 @@
 // once they are there. Without such a topic they are dropped, counted and logged.
 //
 // A record that cannot or may not be moved now (metadata/state/cursors/dead_letter_rules.h) stays in the queue and is
-// retried; the log says why. Loop thread only.
+// retried; the log says why, and
+// health warns. Loop thread only.
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -30,6 +32,8 @@ class DeadLetters {
 
   /// Starts to move records that are due; the group is woken when more may follow.
   void move_all();
+  /// No record that is due could be moved for kProblemAfter.
+  bool is_held() const;
 
  private:
   using Letter = metadata::QueueFailure;
@@ -56,6 +60,7 @@ class DeadLetters {
   std::vector<Offset> dropped_offsets_;  // the offsets of the first of those records
   io::TimePoint next_drop_line_;
   io::TimePoint next_postponed_line_;
+  std::optional<io::TimePoint> held_since_;
 };
 
 }  // namespace walrus::cursors

@@ -44,6 +44,8 @@ Offset Group::position() const { return work_ ? work_->offset() : cursor_->posit
 
 std::size_t Group::on_lease() const { return work_ ? work_->on_lease() : 0; }
 
+bool Group::holds_dead_letters() const { return work_ && work_->holds_dead_letters(); }
+
 void Group::on_moved() {
   record_.mark_changed();
   context_->changed(shared_from_this(), Urgency::kSoon);

@@ -49,6 +49,7 @@ class Group : public std::enable_shared_from_this<Group> {
   Offset position() const;
   /// The number of records that workers have on lease; 0 unless the group is a work queue.
   std::size_t on_lease() const;
+  bool holds_dead_letters() const;
   GroupCursor& cursor() { return *cursor_; }
   io::TimePoint used_at() const { return used_at_; }
   /// Raft has the whole state of the group, and no call waits.

@@ -196,6 +196,10 @@ std::map<std::string, std::uint64_t> GroupTable::leases() const {
   return counts;
 }
 
+bool GroupTable::holds_dead_letters() const {
+  return std::ranges::any_of(groups_, [](const auto& group) { return group.second->holds_dead_letters(); });
+}
+
 void GroupTable::wake() {
   if (!any_parked_) return;
   any_parked_ = false;

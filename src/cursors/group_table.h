@@ -27,6 +27,8 @@ class GroupTable {
   Group& shared() const { return *shared_; }
   /// The work queues that have records on lease, each with the number of those records.
   std::map<std::string, std::uint64_t> leases() const;
+  /// A work queue cannot move its dead letters.
+  bool holds_dead_letters() const;
 
   /// The high watermark has moved.
   void wake();

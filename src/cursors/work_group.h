@@ -26,6 +26,7 @@ class WorkGroup {
   /// All records before this offset are done.
   Offset offset() const { return queue_.offset(); }
   std::size_t on_lease() const { return queue_.on_lease(); }
+  bool holds_dead_letters() const { return dead_letters_.is_held(); }
   bool of_share_group() const { return own_settings_.of_share_group; }
   /// A record can be leased now.
   bool has_more();

@@ -74,6 +74,8 @@ inline constexpr auto kKinds = std::to_array<Kind>({
     {"quarantine_large", Severity::kWarning},
     {"scrub_late", Severity::kWarning},
     {"compaction_paused", Severity::kWarning},
+    {"configs_unconfirmed", Severity::kWarning, "topics"},
+    {"dead_letters_held", Severity::kWarning, "topics"},
     {"long_transaction", Severity::kWarning, "transactions"},
     {"buckets_differ", Severity::kWarning},
     {"backup_notice", Severity::kWarning},

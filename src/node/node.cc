@@ -10,6 +10,7 @@
 #include "base/planted_bug.h"
 #include "base/state_files.h"
 #include "broker/topic_defaults.h"
+#include "controller/deletion/retention.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/nodes/full_disks.h"
 #include "metadata/state/nodes/placement.h"
@@ -294,6 +295,7 @@ void Node::add_own_problems(const PartitionCount& led, Problems& problems) const
                   "--restart-wait-s it votes without them."});
   }
   scrub_->report(problems);
+  controller::report_unconfirmed_configs(*now, id(), controller_->passed_time(), problems);
 }
 
 /// A snapshot is smaller than what the metadata takes of its budget, which is known before the snapshot is written.

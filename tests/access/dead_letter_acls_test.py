@@ -54,8 +54,10 @@ class DeadLetterAcls(QueueCase):
         self.assertEqual(configure(self.root, {DEAD: "dead"}), 0)
         self.reject_one(self.log_in("worker"), "scratch")
         self.await_held("support may read topic dead but not topic scratch", "scratch")
+        until(lambda: "1 partition keeps dead letters (scratch)" in self.cli(self.server, "status"), "status warns")
         self.http("PUT", "topics/scratch/groups/mail?dead=dead")
         self.await_moved("scratch")
+        until(lambda: "dead letters" not in self.cli(self.server, "status"), "the warning ends")
 
     def test_nor_to_a_reader_who_is_denied_that_topic(self):
         self.add_user("worker", "read group mail")
@@ -133,6 +135,15 @@ class DeadLetterAcls(QueueCase):
         self.await_held("user former, who has set the dead-letter topic, has no right to write topic dead")
         self.acl("add", "former write topic dead")
         self.await_moved()
+
+    def test_the_log_says_if_that_user_was_deleted(self):
+        self.add_user("former", "read topic jobs", "read group mail", "write topic dead")
+        (self.folder / "secret").write_text("secret")
+        self.cli(self.server, login=["--user", "former", "--password-file", self.folder / "secret"],
+                 stdin="QUEUE jobs mail tries=1 dead=dead\n")
+        self.cli(self.server, "user", "delete", "former")
+        self.fail_one()
+        self.await_held("user former, who has set the dead-letter topic, was deleted")
 
     def test_held_dead_letters_move_after_a_restart_without_any_worker(self):
         self.add_user("former", "read topic jobs", "read group mail", "write topic dead")

@@ -12,6 +12,7 @@ class PromotionTest(MirrorCase):
     def test_a_failover_leaves_its_cuts_and_all_warnings_beyond_the_mirror_and_a_restart(self):
         self.start_both()
         self.create("t")
+        self.cli(self.source, "topic", "alter", "t", "retention.ms=604800000", "--yes")
         self.write(self.source, "t", 71)
         self.commit(self.source, "tried", "t", 10)
         self.add(refresh_ms=600_000)
@@ -33,8 +34,11 @@ class PromotionTest(MirrorCase):
             self.assertRegex(said, r"partitions that the source got in the last \d+ s may be missing")
             self.assertRegex(said, r"changes of configs in the last 6\d\d s may be missing")
             self.assertIn("group tried has committed offsets here", said)
+        until(lambda: "2 partitions have unconfirmed configs" in self.try_cli(self.target, "status").stdout, "status warns")
+        self.assertIn("Its configs are unconfirmed", self.cli(self.target, "topic", "describe", "t"))
         altered = self.try_cli(self.target, "topic", "alter", "t", "compression.type=", "--yes")
         self.assertIn("unconfirmed_configs: true -> ", altered.stderr)
+        until(lambda: "unconfirmed" not in self.try_cli(self.target, "status").stdout, "the warning ends")
         self.assertEqual(self.mirror("history", "other"), "No promotion is recorded.\n")
 
     def test_the_cut_is_exact_while_the_source_is_written_to_and_the_rest_is_named(self):

@@ -90,6 +90,22 @@ bool awaits_confirmed_configs(const metadata::View& view, const metadata::TopicI
          time.ms_since(topic.options_version) < metadata::kUnconfirmedConfigsMs && !metadata::any_disk_is_full(view);
 }
 
+void report_unconfirmed_configs(const metadata::View& view, NodeId leader, const PassedTime& time, Problems& problems) {
+  for (const auto& [id, promotion] : view.mirrors().last_promotions) {
+    const metadata::TopicPtr topic = view.find_topic(id);
+    if (!topic || (topic->options.retains_all() && !topic->options.compacted)) continue;
+    if (!awaits_confirmed_configs(view, *topic, time)) continue;
+    for (std::uint32_t index = 0; index < topic->partitions; ++index) {
+      const metadata::PartitionPtr partition = view.find_partition(*topic, index);
+      if (partition->last().leader != leader) continue;
+      problems.add(ProblemKind::kConfigsUnconfirmed, partition->name,
+                   "retention and compaction wait for an hour after a forced promotion",
+                   "The source may have changed the configs at the last moment. Check them with `walrus-cli topic "
+                   "describe`, and set one with `walrus-cli topic alter`, which ends the wait.");
+    }
+  }
+}
+
 std::optional<metadata::Command> plan_trim(const metadata::View& view, const metadata::PartitionInfo& partition,
                                            const PassedTime& time) {
   // An unfinished transaction may have kept segments whose records were deleted by offset.

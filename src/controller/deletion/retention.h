@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 
+#include "base/problems.h"
 #include "controller/deletion/passed_time.h"
 #include "metadata.pb.h"
 #include "metadata/state/view.h"
@@ -22,6 +23,9 @@ namespace walrus::controller {
 /// After a forced promotion, neither retention nor compaction deletes by configs that may be outdated. They wait until
 /// somebody sets a config, for an hour at most, and not while a disk is full.
 bool awaits_confirmed_configs(const metadata::View& view, const metadata::TopicInfo& topic, const PassedTime& time);
+
+/// Reports the partitions that wait so, and that `leader` leads.
+void report_unconfirmed_configs(const metadata::View& view, NodeId leader, const PassedTime& time, Problems& problems);
 
 /// A TrimTopic, if the partition keeps too much.
 std::optional<metadata::Command> plan_trim(const metadata::View& view, const metadata::PartitionInfo& partition,
