@@ -47,7 +47,9 @@ Result<SharedBytes> DirectoryBackend::get(const Request& request) {
 
 Status DirectoryBackend::put(const std::string& key, std::string_view body) {
   WALRUS_TRY(disk_.make_durable_directories(parent_of(root_ + key)));
-  return disk_.replace_file(root_ + key, body);
+  Status written = disk_.replace_file(root_ + key, body);
+  if (!written) (void)disk_.remove(root_ + key + ".new");  // or it would keep the last space of a full bucket
+  return written;
 }
 
 Status DirectoryBackend::remove(const std::string& key) {

@@ -122,5 +122,15 @@ TEST(DirectoryBucket, ListsInPagesAndIsNeverCreated) {
   EXPECT_FALSE(std::filesystem::exists(root + "/z"));
 }
 
+TEST(DirectoryBucket, AFailedWriteLeavesNoFile) {
+  const test::TempDir folder;
+  const std::string root = folder / "bucket";
+  std::filesystem::create_directories(root + "/a/taken/by/a/folder");
+  DirectoryBackend backend(root);
+  BlockingBucket bucket(backend);
+  EXPECT_FALSE(BlockingBucket::run(bucket.put("a/taken", "hello")));
+  EXPECT_FALSE(std::filesystem::exists(root + "/a/taken.new"));
+}
+
 }  // namespace
 }  // namespace walrus::object_store
