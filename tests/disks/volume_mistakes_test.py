@@ -69,6 +69,7 @@ class VolumeMistakes(NodeCase):
         for request in f"READ {topic} readers", f"GET {topic}", f"FETCH {topic} 0":
             until(lambda: not (reply := self.client.once(request)).startswith(b"OK") and b"corrupt data" in reply, request)
         self.assertEqual(self.client.records(f"FETCH {topic} earliest"), [(2, 2)])
+        self.assertRegex(self.cli(self.nodes[0], "topic", "describe", topic, "--segments"), r"\n *\d+ +lost +0 +2 ")
         self.cli(self.nodes[0], "topic", "trim", topic, "--before", "2", "--yes")
         self.assertEqual(self.client.records(f"READ {topic} readers"), [(2, 2)])
 

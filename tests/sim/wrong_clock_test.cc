@@ -1,12 +1,16 @@
-// Retention by time in a cluster of which one node's system clock is wrong: nothing goes too early, and all goes in
-// time.
+// A cluster of which one node's system clock is wrong. Retention deletes nothing too early, and all in time, and a
+// mirror does not wait for the other clocks.
 #include <gtest/gtest.h>
 
 #include <optional>
 #include <string>
 
+#include "kafka_protocol/offsets.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 #include "protocol/text.h"
 #include "tests/sim/sim_cluster.h"
+#include "tests/sim/text_client.h"
+#include "tests/sim/transactions/kafka_client.h"
 
 namespace walrus::sim {
 namespace {
@@ -99,6 +103,36 @@ INSTANTIATE_TEST_SUITE_P(Clocks, WrongClockTest,
                                          WrongClock{"BehindAtTheLeader", -kMonth, true, false},
                                          WrongClock{"BehindAtAWriter", -kMonth, false, true}),
                          [](const auto& info) { return std::string(info.param.name); });
+
+io::Flow<> commit_first_record(KafkaClient& client) {
+  kafka::OffsetCommitRequest message{.group = "g", .topics = {{.name = "t"}}};
+  message.topics[0].partitions.push_back({.index = 0, .offset = 1});
+  KafkaRequest call = kafka_request<kafka::OffsetCommitResponse>(
+      8, 2, message, [](const auto& response) { return response.topics[0].partitions[0].error; });
+  call.group = "g";
+  EXPECT_EQ(co_await client.call(std::move(call)), KafkaError::kNone);
+}
+
+TEST(WrongClockOfAMirror, DoesNotHoldBackTheOffsetsOfGroups) {
+  SimCluster source({.seed = 3});
+  ASSERT_TRUE(source.form());
+  SimCluster standby({.seed = 4, .source = &source});
+  ASSERT_TRUE(standby.form());
+  const NodeId coordinator(1);
+  standby.set_clock_ahead(coordinator, kMonth);
+  ASSERT_EQ(ask(source, NodeId(1), "REGISTER t partitions=6"), "OK");
+  ASSERT_TRUE(ask(source, NodeId(1), "PUT t x").starts_with("OK"));
+  KafkaClient client(source);
+  io::RunningFlow committing;
+  committing.start(commit_first_record(client));
+  ASSERT_TRUE(source.world().run_until([&] { return !committing.in_flight(); }, 30s));
+
+  ASSERT_TRUE(
+      ask(standby, coordinator, "MIRROR ADD m topics=t source=" + kafka_address_of(NodeId(1))).starts_with("OK"));
+  EXPECT_TRUE(source.world().run_until(
+      [&] { return metadata::find_consumer_group(*standby.newest_view(), "g") != nullptr; }, 60s));
+  EXPECT_NE(leader_of(standby, "t#1"), leader_of(standby, "t#2")) << "so a leader's clock is behind the coordinator's";
+}
 
 }  // namespace
 }  // namespace walrus::sim
