@@ -1,4 +1,4 @@
-// The keys of a bucket, from the one source that the operator names (docs/operating/buckets.md). No other source is
+// The keys of a bucket, from the one source that the operator names (docs/operating/backup.md). No other source is
 // tried. Keys are loaded again at half their lifetime, each minute if they have no expiry, and after the server has
 // rejected them. While a server is asked for new keys, requests go on with those that are still valid.
 //

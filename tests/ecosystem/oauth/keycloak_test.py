@@ -1,4 +1,4 @@
-"""Follows the steps for Keycloak in docs/operating/oauth-providers.md. A second realm is a further provider."""
+"""Follows the steps for Keycloak in docs/operating/oauth.md. A second realm is a further provider."""
 import html
 import http.client
 import json
@@ -14,7 +14,7 @@ from issuer import challenge_of
 from node_case import NodeCase
 from nodes import hold_port, until
 
-PAGE = pathlib.Path(os.environ["DOCS"], "operating/oauth-providers.md").read_text()
+PAGE = pathlib.Path(os.environ["DOCS"], "operating/oauth.md").read_text().split("## Common providers")[1]
 PROGRAMS = max(pathlib.Path("server").resolve().glob("keycloak-*")) / "bin"
 SECRET = "not-a-secret"
 

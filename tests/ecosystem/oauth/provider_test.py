@@ -11,7 +11,7 @@ from browser import Browser
 from node_case import ROOT_PASSWORD, WALRUS_CLI, NodeCase
 from nodes import hold_port, until
 
-PAGE = pathlib.Path(os.environ["DOCS"], "operating/oauth.md").read_text()
+PAGE = pathlib.Path(os.environ["DOCS"], "operating/oauth.md").read_text().split("## Common providers")[0]
 TOKEN_SECONDS = 15
 
 

@@ -161,7 +161,7 @@ class ChartTest(unittest.TestCase):
         until(lambda: "3 brokers" in run("kcat", "-b", "walrus-0:9092", "-L"), "the first node lists all")
 
     def test_pods_with_everything_serve_a_client_outside(self):
-        page = (SOURCE / "docs/operating/kubernetes-access.md").read_text()
+        page = (SOURCE / "docs/operating/kubernetes.md").read_text()
         (tls := SCRATCH / "tls").mkdir()
         commands = re.search(r"^EC=.*?(?=^kubectl)", page, re.DOTALL | re.MULTILINE)[0]
         run("sh", "-ec", commands + "rm ca.key; chgrp 10001 *; chmod 440 *", cwd=tls)
