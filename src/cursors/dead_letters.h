@@ -2,8 +2,7 @@
 // once they are there. Without such a topic they are dropped, counted and logged.
 //
 // A record that cannot or may not be moved now (metadata/state/cursors/dead_letter_rules.h) stays in the queue and is
-// retried; the log says why, and
-// health warns. Loop thread only.
+// retried; the log says why, and health warns. Loop thread only.
 #pragma once
 
 #include <cstdint>

@@ -23,7 +23,7 @@ void report_problems(const PartitionLeader& leader, const metadata::View& view, 
   using State = PartitionLeader::State;
   if (leader.state_ == State::kLeading && leader.reads().groups().holds_dead_letters()) {
     problems.add(ProblemKind::kDeadLettersHeld, leader.name_, "a group cannot move them to its dead-letter topic",
-                 "They are safe, and it tries again. The log of this node names the group, the cause and the remedy.");
+                 "It keeps trying. The log of this node names the group, the cause and the remedy.");
   }
   const replication::SegmentLeader& replicas = leader.leader_;
   const bool has_failed = replicas.ended() || !leader.segment_.status();

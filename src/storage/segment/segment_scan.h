@@ -1,6 +1,5 @@
 // Walks the batches of a segment file from front to back, and checks each CRC and that the offsets are consecutive.
-// Opening, recovery, inspection and reads past damage use it.
-// Blocking; any thread.
+// Opening, recovery, inspection and reads past damage use it. Blocking; any thread.
 #pragma once
 
 #include <atomic>
