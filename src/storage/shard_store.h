@@ -42,7 +42,7 @@ class ShardStore {
 
   /// Opens a segment, or creates an empty one with this base offset. Returns the same pointer on each call, valid until
   /// remove() or the end of the store. kConflict when the segment is open with another base offset. kCorrupt when its
-  /// file begins with another offset or not with a batch; the file then stays as it is.
+  /// file begins with another offset; the file then stays as it is.
   virtual Result<Segment*> open_segment(SegmentKey key, Offset base) = 0;
   virtual Segment* find(SegmentKey key) = 0;
   /// Segment::promised() of a segment that need not be open.

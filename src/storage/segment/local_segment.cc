@@ -8,6 +8,7 @@
 #include "base/partition_names.h"
 #include "storage/layout.h"
 #include "storage/segment/content_hash.h"
+#include "storage/segment/damaged_file.h"
 #include "storage/segment/index_mending.h"
 #include "storage/segment/lost_records.h"
 #include "storage/segment/segment_flusher.h"
@@ -224,7 +225,7 @@ Status LocalSegment::overwrite(std::uint64_t position, const Batches& batches) {
 
 void LocalSegment::find_past_damage(Offset offset, BoundaryDone done) {
   if (closed_) return done(fail(*closed_));
-  file_->find_past_damage(offset, std::move(done));
+  DamagedFile(*file_).find_boundary(offset, std::move(done));
 }
 
 Result<std::string> LocalSegment::mend_index(const SegmentIndex& rebuilt) {

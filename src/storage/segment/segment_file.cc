@@ -2,7 +2,6 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "base/assert.h"
@@ -242,27 +241,6 @@ bool SegmentFile::try_drop_index() {
 OffsetPosition SegmentFile::locate(Offset offset) const {
   const IndexEntry entry = index_.find(offset);
   return read_ends_.nearest(offset, {entry.offset, entry.position});
-}
-
-/// The interval of the index that has `offset`, or all after the damage at which the segment ends.
-DamageSurveys::FilePart SegmentFile::part_with(Offset offset) const {
-  if (offset >= written_.offset)
-    return {data_path_, written_, ends_at_damage_ ? std::nullopt : std::optional(written_.position)};
-  const IndexEntry entry = index_.find(offset);
-  return {data_path_, {entry.offset, entry.position}, std::min(index_.position_after(offset), written_.position)};
-}
-
-void SegmentFile::find_past_damage(Offset offset, BoundaryDone done) {
-  if (const Status loaded = load_index_now(); !loaded) return done(fail(loaded.error()));
-  std::optional<OffsetPosition> later;
-  if (offset < written_.offset) later = index_.boundary_after(offset).value_or(written_);
-  auto on_run = [offset, later, done = std::move(done)](const Result<std::optional<IntactRun>>& found) mutable {
-    if (!found && found.error().code == ErrorCode::kOverloaded) return done(fail(found.error()));
-    const std::optional<IntactRun> run = found.value_or(std::nullopt);
-    const bool is_between = run && run->begin.offset > offset && (!later || run->begin.offset < later->offset);
-    done(is_between ? run->begin : later);
-  };
-  context_->surveys.find(part_with(offset), offset, std::move(on_run));
 }
 
 Status SegmentFile::remove() {

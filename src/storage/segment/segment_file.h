@@ -93,9 +93,6 @@ class SegmentFile final : public std::enable_shared_from_this<SegmentFile>, priv
   /// As Segment::read(), for the batches in the file.
   void read(io::DiskClass disk_class, Offset from, Offset limit, std::size_t max_bytes, BatchesDone done);
 
-  /// As Segment::find_past_damage().
-  void find_past_damage(Offset offset, BoundaryDone done);
-
   /// Where to start looking for the first record at or after this time.
   void find_time(std::int64_t timestamp_ms, std::move_only_function<void(Offset)> done);
 
@@ -108,6 +105,7 @@ class SegmentFile final : public std::enable_shared_from_this<SegmentFile>, priv
   const SegmentIndex& index() const { return index_; }
 
  private:
+  friend class DamagedFile;
   friend class IndexMending;
   friend class SegmentRead;
 
@@ -128,7 +126,6 @@ class SegmentFile final : public std::enable_shared_from_this<SegmentFile>, priv
   bool try_drop_index() override;
   Status cut_files(OffsetPosition to);
   OffsetPosition locate(Offset offset) const;
-  DamageSurveys::FilePart part_with(Offset offset) const;
 
   const std::shared_ptr<SegmentContext> context_;
   const SegmentKey key_;

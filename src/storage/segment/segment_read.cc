@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "storage/direct_read.h"
+#include "storage/segment/damaged_file.h"
 
 namespace walrus::storage {
 namespace {
@@ -170,7 +171,7 @@ void SegmentRead::ask_survey(Error cause) {
     self->needed_ = 0;
     self->start();
   };
-  segment_->context_->surveys.find(segment_->part_with(from_), from_, std::move(on_run));
+  DamagedFile(*segment_).find_run(from_, std::move(on_run));
 }
 
 Result<SegmentRead::Step> SegmentRead::take_batch(const SharedBytes& piece, std::size_t at) {
