@@ -1,6 +1,6 @@
 // Disks that fail and files that rot: what is repaired by itself, and that health names the rest.
 #include "storage/layout.h"
-#include "tests/sim/disk_story.h"
+#include "tests/sim/damage_story.h"
 
 namespace walrus::sim {
 namespace {
@@ -9,41 +9,6 @@ using namespace std::chrono_literals;
 using testing::HasSubstr;
 using Operation = io::SimDisk::Operation;
 
-template <std::uint32_t nodes>
-class DamageStory : public DiskStory, public testing::TestWithParam<std::uint64_t> {
- protected:
-  DamageStory() : DiskStory(GetParam(), nodes, 40) {}
-
-  /// Topic "a" has two sealed segments, and half an open one.
-  void SetUp() override {
-    ASSERT_TRUE(form());
-    ASSERT_EQ(request("REGISTER a"), "OK");
-    for (int i = 0; i < 100; ++i) ASSERT_EQ(put("a", 3'000), "OK");
-    cluster_.world().run_for(1s);
-  }
-  void until_written_out(NodeId id) {
-    ASSERT_TRUE(soon([&] { return cluster_.disk(id).read_file(open_file()).value_or("").size() > 50'000; }, 120s));
-  }
-  std::string file(std::size_t segment) const { return file_of({partition("a")->id, SegmentId(segment)}); }
-  std::string open_file() const { return file(partition("a")->last().id.value()); }
-  NodeId leader() const { return leader_of(cluster_, "a"); }
-  NodeId follower() const { return NodeId(leader().value() % nodes + 1); }
-
-  /// A record that is too small to bypass the WAL, and some after it.
-  std::string put_into_wal() {
-    EXPECT_EQ(put("a"), "OK");
-    const std::string record = last_acknowledged("a");
-    for (int i = 0; i < 5; ++i) EXPECT_EQ(put("a"), "OK");
-    return record;
-  }
-  void expect_replaced_once(NodeId id) {
-    expect_well();
-    EXPECT_TRUE(soon([&] { return cluster_.missing_copy().empty(); })) << cluster_.missing_copy();
-    scrub(id);
-    EXPECT_EQ(damage_found(id), 1U);
-  }
-  void fail_wal_of(NodeId id) { cluster_.disk(id).fail_nth(Operation::kWrite, 1, "/wal", UINT64_MAX); }
-};
 using OneNode = DamageStory<1>;
 using ThreeNodes = DamageStory<3>;
 constexpr NodeId kOnly(1);
