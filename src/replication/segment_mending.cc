@@ -105,8 +105,9 @@ class Walk {
 
   void keep(const Piece& piece, std::uint64_t position) {
     if (!piece.is_from_holder || sources_ == Sources::kHoldersOnly) return;
-    storage::Segment* const own = mendable_replica(store_, segment_);
-    const bool is_written = own != nullptr && own->overwrite(position, piece.batches);
+    storage::Segment* const own = store_.find(segment_.key);
+    const bool is_mendable = own != nullptr && (own->damaged() || mendable_replica(store_, segment_) != nullptr);
+    const bool is_written = is_mendable && own->overwrite(position, piece.batches);
     result_.has_written |= is_written;
     result_.lacks_batches |= !is_written && piece.end > wanted_from_;
   }
@@ -194,6 +195,9 @@ class Walk {
 io::Flow<Mending> mend_from_holders(HolderCheck check, storage::ShardStore& store, Offset wanted_from) {
   Walk walk(check, store, wanted_from, Walk::Sources::kOwnAndHolders);
   Mending mended = co_await walk.run();
+  // A replica that was opened with damage ends there until it is examined again.
+  storage::Segment* const own = store.find(check.segment.key);
+  if (mended.has_written && own != nullptr && own->damaged() && !own->examine_again()) mended.is_conclusive = false;
   if (!mended.is_conclusive || mended.lacks_batches) co_return mended;
   SegmentVerifier verifier(check.loop, store, io::DiskClass::kRepair, check.segment);
   mended.is_whole = (co_await verifier.verify_stored()).has_value();

@@ -31,7 +31,7 @@ struct Mending {
 };
 
 /// Overwrites each damaged batch of the replica in `store` with that of a holder, and notes the batches that none has.
-/// A replica that is too short or has other content is only read.
+/// An undamaged replica that is too short, or one with other content, is only read.
 io::Flow<Mending> mend_from_holders(HolderCheck check, storage::ShardStore& store, Offset wanted_from = {});
 
 /// Whether the replica in `store` should take the place of a holder: after `mended`, it lacks fewer records than all

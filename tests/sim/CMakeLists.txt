@@ -49,6 +49,6 @@ endif()
 
 walrus_test(sim_test SOURCES cluster_sim_test.cc compaction_test.cc dead_letters_test.cc detached_node_test.cc fetch_session_test.cc history_test.cc degraded_leader_test.cc roll_cause_test.cc transfer_test.cc degraded_node_test.cc weaker_fsync_test.cc wrong_clock_test.cc LIBS walrus_sim TIMEOUT 300
   PROCESSORS 3)  # they never wait: real nodes that run beside them need the other core
-walrus_test(sim_disks_test SOURCES damage_test.cc full_disk_test.cc healing_test.cc one_bad_file_test.cc restart_wait_test.cc LIBS walrus_sim TIMEOUT 300)
+walrus_test(sim_disks_test SOURCES damage_test.cc full_disk_test.cc healing_test.cc mending_test.cc one_bad_file_test.cc restart_wait_test.cc LIBS walrus_sim TIMEOUT 300)
 walrus_test(sim_transactions_test SOURCES transactions/stories_test.cc LIBS walrus_sim TIMEOUT 300)
 walrus_test(sim_bucket_test SOURCES bucket_site.cc bucket_fork_test.cc bucket_test.cc LIBS walrus_sim TIMEOUT 300)

@@ -58,6 +58,7 @@ Status LocalSegment::open() {
       !context_->options.is_newer_than_loss(key_)) {
     why = "the promises of this replica were lost with a damaged file";
   }
+  status_ = {};
   if (!why.empty()) {
     status_ = fail(ErrorCode::kCorrupt, why);
     log::error("topic {} segment {}: {}", PartitionNames::of(key_.partition), key_.segment, why);
@@ -214,13 +215,25 @@ Status LocalSegment::overwrite(std::uint64_t position, const Batches& batches) {
   if (closed_) return fail(*closed_);
   std::string bytes;
   for (const SharedBytes& batch : batches) bytes.append(batch.view());
-  if (position >= written().position || cutting()) return fail(ErrorCode::kConflict, "the file ends before them");
-  bytes.resize(std::min<std::uint64_t>(bytes.size(), written().position - position));
+  if (!damaged_) {
+    if (position >= written().position || cutting()) return fail(ErrorCode::kConflict, "the file ends before them");
+    bytes.resize(std::min<std::uint64_t>(bytes.size(), written().position - position));
+  }
   const std::string path = layout::segment_log(context_->directory, key_);
   context_->surveys.forget(path);
   WALRUS_ASSIGN(const auto file, context_->disk.open(path, {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr));
   WALRUS_TRY(file->write(position, bytes));
   return file->sync();
+}
+
+/// A damaged segment has never accepted an append or a cut, so nothing of it is in memory or in flight.
+Status LocalSegment::examine_again() {
+  if (closed_) return fail(*closed_);
+  if (!damaged_) return {};
+  auto before = std::exchange(file_, std::make_shared<SegmentFile>(context_, key_, base_));
+  Status opened = open();
+  if (!opened) file_ = std::move(before);
+  return opened;
 }
 
 void LocalSegment::find_past_damage(Offset offset, BoundaryDone done) {

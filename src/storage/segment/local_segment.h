@@ -65,6 +65,7 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   }
   void read_for(ReadPurpose purpose, Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) override;
   Status overwrite(std::uint64_t position, const Batches& batches) override;
+  Status examine_again() override;
   void find_past_damage(Offset offset, BoundaryDone done) override;
   Result<std::string> mend_index(const SegmentIndex& rebuilt) override;
   std::optional<TimeRange> times() const override;

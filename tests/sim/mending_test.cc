@@ -1,0 +1,53 @@
+// Sealed segments whose replicas were all damaged while their nodes were stopped.
+#include "tests/sim/damage_story.h"
+
+namespace walrus::sim {
+namespace {
+
+class StoppedNodes : public DamageStory<3> {
+ protected:
+  /// `damage` gets each node, and the path of the first segment's file.
+  void damage_while_stopped(const std::function<void(NodeId, const std::string&)>& damage) {
+    ASSERT_TRUE(soon([&] { return cluster_.missing_copy().empty(); }));
+    const std::string path = file(0);
+    for (const NodeId id : cluster_.ids()) until_written_out(id);
+    for (const NodeId id : cluster_.ids()) stop_cleanly(id);
+    for (const NodeId id : cluster_.ids()) damage(id, path);
+    for (const NodeId id : cluster_.ids()) restart(id);
+    for (const NodeId id : cluster_.ids()) {
+      ASSERT_TRUE(soon([&] { return cluster_.node(id)->ready(); }));
+      scrub(id);
+    }
+  }
+  void remove_index(NodeId id, const std::string& path) {
+    ASSERT_TRUE(cluster_.disk(id).remove(path.substr(0, path.rfind('.')) + ".idx"));
+  }
+  void expect_mended() {
+    const auto is_whole = [&] { return health_of(cluster_).well() && cluster_.missing_copy().empty(); };
+    EXPECT_TRUE(soon(is_whole, std::chrono::seconds(150))) << told();
+    expect_readable("a");
+  }
+};
+
+TEST_P(StoppedNodes, MendEachOtherWithoutAnyIndex) {
+  damage_while_stopped([&](NodeId id, const std::string& path) {
+    cluster_.disk(id).flip_bits(path, 30'000 * (id.value() - 1) + 16);
+    remove_index(id, path);
+  });
+  expect_mended();
+}
+
+TEST_P(StoppedNodes, MendEachOtherIfTheOnlyIntactStartIsInAFileThatIsCutShort) {
+  damage_while_stopped([&](NodeId id, const std::string& path) {
+    remove_index(id, path);
+    if (id != NodeId(1)) return cluster_.disk(id).flip_bits(path, 10'000);
+    const auto opened = cluster_.disk(id).open(path, {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr);
+    ASSERT_TRUE(opened.value()->truncate(50'000));
+  });
+  expect_mended();
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, StoppedNodes, testing::Values(1, 2, 3));
+
+}  // namespace
+}  // namespace walrus::sim
