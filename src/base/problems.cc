@@ -60,7 +60,9 @@ Problem& Problems::entry_for(ProblemKind kind, std::string_view cause, std::stri
     if (known.kind != kind) continue;
     if (known.cause == cause || kind == ProblemKind::kOverloaded) return known;
     if (++causes < kMaxCausesOfKind) continue;
+    // The advice for one cause may destroy data if it is followed for another.
     known.cause = "further causes, which the log of the node tells";
+    known.advice = "Deal with the other problems of this kind first. Then these are listed, with their own advice.";
     return known;
   }
   return list_.emplace_back(Problem{kind, std::string(cause), std::string(advice)});

@@ -35,6 +35,13 @@ TEST(Problems, HiddenNamesStillCount) {
   EXPECT_EQ(merged.count(ProblemKind::kUnreadable), 1U);
 }
 
+TEST(Problems, CausesThatAreMergedDoNotShareTheAdviceForOne) {
+  Problems problems;
+  for (int i = 0; i < 20; ++i) problems.add(ProblemKind::kUnreadable, std::to_string(i), std::to_string(i), "Trim.");
+  EXPECT_GT(problems.list().back().partitions.count, 1U);
+  EXPECT_NE(problems.list().back().advice, "Trim.");
+}
+
 TEST(Problems, AnyNumberOfCausesTakesBoundedSpaceAndLosesNoCount) {
   Problems problems;
   for (int i = 0; i < 1'000; ++i) problems.add(ProblemKind::kUnreadable, std::to_string(i), std::to_string(i), "");
