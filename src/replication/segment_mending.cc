@@ -13,6 +13,7 @@ using storage::OffsetPosition;
 // Each probe of a missing batch reads it from every replica. Without probes, two gaps count as one.
 constexpr std::uint64_t kProbesOfARange = 64;
 constexpr std::uint64_t kProbesOfAWalk = 512;
+constexpr std::size_t kMaxLaterGaps = 10;
 
 Offset before(Offset offset) { return Offset(offset.value() - 1); }
 
@@ -178,7 +179,12 @@ class Walk {
     result_.lacks_batches = true;
     result_.missing_count += gap.end - gap.begin;
     if (!result_.missing) result_.missing = gap;
-    if (result_.missing->end == gap.begin) result_.missing->end = gap.end;
+    MissingOffsets& last = result_.later.empty() ? *result_.missing : result_.later.back();
+    if (last.end >= gap.begin) {
+      last.end = gap.end;
+    } else if (result_.later.size() < kMaxLaterGaps) {
+      result_.later.push_back(gap);
+    }
   }
 
   const HolderCheck& check_;

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "replication/holder_check.h"
 
@@ -20,14 +21,15 @@ struct MissingOffsets {
   friend bool operator==(const MissingOffsets&, const MissingOffsets&) = default;
 };
 
-/// The last three fields count only the offsets from `wanted_from` on.
+/// The last four fields count only the offsets from `wanted_from` on.
 struct Mending {
-  bool is_whole = false;                  ///< the replica here is intact now
-  bool has_written = false;               ///< some batches were replaced
-  bool is_conclusive = false;             ///< every holder has responded, and the disk here could be read
-  bool lacks_batches = false;             ///< the replica here still does
-  std::optional<MissingOffsets> missing;  ///< the first offsets that neither this replica nor a holder has
-  std::uint64_t missing_count = 0;        ///< of all such offsets
+  bool is_whole = false;                   ///< the replica here is intact now
+  bool has_written = false;                ///< some batches were replaced
+  bool is_conclusive = false;              ///< every holder has responded, and the disk here could be read
+  bool lacks_batches = false;              ///< the replica here still does
+  std::optional<MissingOffsets> missing;   ///< the first offsets that neither this replica nor a holder has
+  std::vector<MissingOffsets> later = {};  ///< the first few gaps after that one
+  std::uint64_t missing_count = 0;         ///< of all such offsets
 };
 
 /// Overwrites each damaged batch of the replica in `store` with that of a holder, and notes the batches that none has.

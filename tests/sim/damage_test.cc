@@ -222,6 +222,7 @@ TEST_P(OneNode, DamageInTheOnlyReplicaIsNamedUntilItIsTrimmed) {
   expect_named(ProblemKind::kUnreadable, "a");
   EXPECT_THAT(told(),
               HasSubstr("offsets 3 to 3 cannot be read, because of damage in the only replica that is up, and 1 more"));
+  EXPECT_THAT(told(), HasSubstr("in the same segment: 13 to 13"));
   trim_exactly("a", 4);
   EXPECT_TRUE(soon([&] { return advice().contains("--before 14`"); })) << told();
   trim_exactly("a", 14);

@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
+#include <cstdint>
 #include <string>
 
 namespace walrus::controller {
@@ -26,6 +26,19 @@ Problem problem_of_open_segment(const DamageFacts& facts) {
                                    "`walrus-cli topic recover <partition> --lose-data`."};
 }
 
+std::string later_gaps_text(const replication::Mending& mending) {
+  if (!mending.missing || mending.later.empty()) return {};
+  const std::uint64_t count = mending.missing_count - (mending.missing->end - mending.missing->begin);
+  std::uint64_t listed = 0;
+  std::string gaps;
+  for (const auto& [begin, end] : mending.later) {
+    gaps += fmt::format("{}{} to {}", gaps.empty() ? "" : ", ", begin, end.value() - 1);
+    listed += end - begin;
+  }
+  return fmt::format(", and {} more later in the same segment: {}{}", count, gaps,
+                     listed < count ? ", and others, which `walrus-cli inspect --verify` lists" : "");
+}
+
 std::string advice_for_missing(const DamageFacts& facts, Offset next_intact) {
   if (facts.any_node_is_down) return kStartNodes;
   if (!facts.is_confirmed) {
@@ -33,11 +46,11 @@ std::string advice_for_missing(const DamageFacts& facts, Offset next_intact) {
            "again in a minute.";
   }
   return fmt::format(
-      "Stop the node and put the file back from a copy; `walrus-cli export` may also read some of the records. To give "
+      "Stop the node and put the file back from a copy. To give "
       "the records up, move each group that stops there "
-      "with `walrus-cli group reset <group> --topic <topic> --partition <n> --to {0}`. When the records before them "
+      "with `walrus-cli group reset <group> --topic <topic> --partition <n> --to {0}`{1}. When the records before them "
       "are no longer needed, `walrus-cli topic trim <topic> --partition <n> --before {0}` deletes all up to there.",
-      next_intact);
+      next_intact, facts.mending && !facts.mending->later.empty() ? ", and likewise past each later gap" : "");
 }
 
 }  // namespace
@@ -66,12 +79,11 @@ std::optional<Problem> problem_of_damage(const DamageFacts& facts) {
         "Readers get each batch from a replica that has it. Check the disks, and remove none of these nodes."};
   }
   const auto [begin, end] = *facts.mending->missing;
-  const std::uint64_t later = facts.mending->missing_count - std::min(facts.mending->missing_count, end - begin);
-  return Problem{ProblemKind::kUnreadable,
-                 fmt::format("offsets {} to {} cannot be read, because of damage in {} that is up{}", begin,
-                             end.value() - 1, facts.held_beside ? "every replica" : "the only replica",
-                             later > 0 ? fmt::format(", and {} more later in the same segment", later) : ""),
-                 advice_for_missing(facts, end)};
+  return Problem{
+      ProblemKind::kUnreadable,
+      fmt::format("offsets {} to {} cannot be read, because of damage in {} that is up{}", begin, end.value() - 1,
+                  facts.held_beside ? "every replica" : "the only replica", later_gaps_text(*facts.mending)),
+      advice_for_missing(facts, end)};
 }
 
 }  // namespace walrus::controller
