@@ -72,8 +72,9 @@ std::string_view reported_health(const metadata::TopicInfo& topic, const Cluster
         return metadata::topic_of_partition_name(name).value_or(name) == topic.name;
       };
       if (std::ranges::none_of(problem.partitions(), is_of_topic)) continue;
-      if (problem.kind() != std::to_underlying(ProblemKind::kBadReplica)) return "unavailable";
-      health = "under_replicated";
+      const auto kind = static_cast<ProblemKind>(problem.kind());
+      if (Problem{kind}.critical()) return "unavailable";
+      if (kind == ProblemKind::kBadReplica) health = "under_replicated";
     }
   }
   return health;

@@ -35,7 +35,7 @@ class PromotionTest(MirrorCase):
             self.assertRegex(said, r"changes of configs in the last 6\d\d s may be missing")
             self.assertIn("group tried has committed offsets here", said)
         until(lambda: "2 partitions have unconfirmed configs" in self.try_cli(self.target, "status").stdout, "status warns")
-        self.assertIn("Its configs are unconfirmed", self.cli(self.target, "topic", "describe", "t"))
+        self.assertRegex(self.cli(self.target, "topic", "describe", "t"), r"(?s)health +healthy.*Its configs are unconfirmed")
         altered = self.try_cli(self.target, "topic", "alter", "t", "compression.type=", "--yes")
         self.assertIn("unconfirmed_configs: true -> ", altered.stderr)
         until(lambda: "unconfirmed" not in self.try_cli(self.target, "status").stdout, "the warning ends")
