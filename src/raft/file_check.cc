@@ -70,10 +70,11 @@ std::vector<Error> check_vote_and_log(io::Disk& disk, const std::string& directo
   return errors;
 }
 
-bool is_log_whole(io::Disk& disk, const std::string& directory, const std::string& witness_path) {
+bool has_log_end(io::Disk& disk, const std::string& directory, const std::string& witness_path) {
   const auto witness = read_witness(io::WitnessFile(disk, witness_path)).value_or(std::nullopt);
   const LogPosition synced = witness ? witness->log : LogPosition();
-  return check_stored_log(disk, directory, load_vote(disk, directory), synced, 0).has_value();
+  return check_stored_log(disk, directory, load_vote(disk, directory), synced, 0) ||
+         (witness && has_intact_end(disk, directory, synced, limits::kRaftLogFileBytes));
 }
 
 Status note_lost_log_end(io::Disk& disk, const std::string& directory, const std::string& witness_path) {

@@ -19,8 +19,8 @@ std::vector<Error> check_vote_and_log(io::Disk& disk, const std::string& directo
 /// Checks the vote, the log and the snapshot of a member that does not run.
 std::vector<Error> check_files(io::Disk& disk, const std::string& directory, const std::string& witness_path);
 
-/// Whether the log of a member that does not run has all its entries, whatever has become of the other files.
-bool is_log_whole(io::Disk& disk, const std::string& directory, const std::string& witness_path);
+/// Whether the log of a member that does not run has its last entries, whatever has become of the rest.
+bool has_log_end(io::Disk& disk, const std::string& directory, const std::string& witness_path);
 
 /// For a log that other evidence has shown to be too short. Changes the witness so that each later check and start
 /// finds that, too. REQUIRES: the member does not run.

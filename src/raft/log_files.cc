@@ -78,9 +78,19 @@ Result<std::map<std::uint64_t, Entry>> salvage_log_files(io::Disk& disk, const s
     if (!file && file.error().code != ErrorCode::kCorrupt) return fail(file.error());
     if (!file) continue;
     entries.erase(entries.lower_bound(file->header.restarts ? 0 : file->header.first_index), entries.end());
-    entries.merge(log_format::salvage_file(file->header, file->content));
+    entries.merge(log_format::salvage_file(file->header, file->content).entries);
   }
   return entries;
+}
+
+bool has_intact_end(io::Disk& disk, const std::string& directory, LogPosition synced, std::size_t file_bytes) {
+  std::vector<std::string> names = disk.list(directory).value_or(std::vector<std::string>());
+  std::erase_if(names, [](const std::string& name) { return !name.starts_with(kLogPrefix); });
+  if (names.empty()) return false;
+  const auto last = read_log_file(disk, directory + "/" + names.back());
+  if (!last || last->content.size() < file_bytes) return false;
+  const LogPosition end{last->header.sequence, log_format::salvage_file(last->header, last->content).last_append};
+  return end.appends > 0 && end >= synced;
 }
 
 Status remove_log_files(io::Disk& disk, const std::string& directory, const std::string& kept_as) {

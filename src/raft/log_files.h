@@ -52,6 +52,9 @@ Result<LogFiles> read_log_files(io::Disk& disk, const std::string& directory);
 /// For a log that read_log_files() refuses: its intact entries by index. A file without its header has none.
 Result<std::map<std::uint64_t, Entry>> salvage_log_files(io::Disk& disk, const std::string& directory);
 
+/// For such a log: whether its last file, which had `file_bytes`, ends with an intact append at or after `synced`.
+bool has_intact_end(io::Disk& disk, const std::string& directory, LogPosition synced, std::size_t file_bytes);
+
 /// kCorrupt if the log ends before `synced`, or if its last file, which had `file_bytes`, is cut where an append may
 /// have been.
 Status check_log_end(const LogFiles& log, const std::string& directory, LogPosition synced, std::size_t file_bytes);

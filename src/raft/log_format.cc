@@ -180,17 +180,22 @@ Result<FileContent> read_full_file(const FileHeader& header, std::string_view fi
   return content;
 }
 
-std::map<std::uint64_t, Entry> salvage_file(const FileHeader& header, std::string_view file) {
-  std::map<std::uint64_t, Entry> entries;
+SalvagedFile salvage_file(const FileHeader& header, std::string_view file) {
+  SalvagedFile salvaged;
+  std::size_t end = 0;
   const std::uint64_t most_records = file.size() / kRecordHeaderBytes;
   for (std::size_t at = kHeaderBytes; at + kRecordHeaderBytes <= file.size();) {
     // Cheap test first: most places begin no record.
     const bool may_be_record = load_little<std::uint64_t>(file.data() + at + 8) - header.first_index < most_records;
     const auto record = may_be_record ? record_at(header, file, at) : std::nullopt;
-    if (record) entries[record->index] = {record->term, record->type, std::string(record->payload)};
     at += record ? record->bytes() : 8;
+    if (!record) continue;
+    salvaged.entries[record->index] = {record->term, record->type, std::string(record->payload)};
+    salvaged.last_append = record->following == 0 ? record->append : 0;
+    end = at;
   }
-  return entries;
+  if (file.find_first_not_of('\0', end) != std::string_view::npos) salvaged.last_append = 0;
+  return salvaged;
 }
 
 }  // namespace walrus::raft::log_format

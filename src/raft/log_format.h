@@ -52,7 +52,10 @@ Result<FileContent> read_last_file(const FileHeader& header, std::string_view fi
 /// Reads a file that is not the last one: all entries below `end_index` must be there, later ones are obsolete.
 Result<FileContent> read_full_file(const FileHeader& header, std::string_view file, std::uint64_t end_index);
 
-/// Every intact record of a file, also those after damage, by index.
-std::map<std::uint64_t, Entry> salvage_file(const FileHeader& header, std::string_view file);
+struct SalvagedFile {
+  std::map<std::uint64_t, Entry> entries;  ///< every intact one, also after damage, by index
+  std::uint64_t last_append = 0;  ///< its number, if the last intact record ends it and only zeros follow; else 0
+};
+SalvagedFile salvage_file(const FileHeader& header, std::string_view file);
 
 }  // namespace walrus::raft::log_format

@@ -200,7 +200,7 @@ Result<std::string> force_new_cluster(const Config& config) {
   for (const std::string& damage : made.damage) report += damage + "\n";
   if (!made.damage.empty()) {
     report += made.lacks_entries ? "So changes of topics, users, ACLs and positions of groups may be missing.\n"
-                                 : "The Raft log has all its entries, so this damage has cost nothing.\n";
+                                 : "No change of the metadata is lost, so this damage has cost nothing.\n";
   }
   for (const auto& [name, of_partition] : lines) report += of_partition;
   std::vector<storage::SegmentKey> left = unknown;

@@ -13,6 +13,10 @@ from transactional import Transactional
 BLOCK = 4096
 
 
+def snapshots(raft):
+    return [path for path in raft.glob("*snapshot*") if path.suffix != ".new"]
+
+
 class DamagedMetadata(NodeCase):
     def test_after_a_gap_a_topic_with_transactions_is_left_to_export_and_the_others_go_on(self):
         self.lose_transactions(lambda log: log[:BLOCK] + bytes(BLOCK) + log[2 * BLOCK:])
@@ -21,6 +25,21 @@ class DamagedMetadata(NodeCase):
         self.lose_transactions(lambda log: log[:BLOCK])
 
     def test_a_whole_log_replaces_two_damaged_snapshots(self):
+        def damage(raft):
+            for path in snapshots(raft):
+                path.write_bytes(path.read_bytes()[:-1])
+
+        self.expect_no_cost(damage)
+
+    def test_a_snapshot_replaces_damaged_entries_before_it(self):
+        def damage(raft):
+            with open(min(raft.glob("log-*")), "r+b") as log:
+                log.seek(200)
+                log.write(b"damaged")
+
+        self.expect_no_cost(damage)
+
+    def expect_no_cost(self, damage):
         node = self.start()
         Client([node]).ask("REGISTER t")
         Client([node]).ask("PUT t 7")
@@ -28,15 +47,11 @@ class DamagedMetadata(NodeCase):
         raft = self.folder / "node_1/raft"
         (raft / "vote").write_text("damaged")
         self.try_cli(node, "scrub", "--wait")  # it writes all of Raft's files anew, and so a snapshot
-
-        def snapshots():
-            return [path for path in raft.glob("*snapshot*") if path.suffix != ".new"]
-
-        until(lambda: len(snapshots()) == 2, "both copies are written")
+        until(lambda: len(snapshots(raft)) == 2, "both copies are written")
+        Client([node]).ask("REGISTER later")
         node.process.terminate()
         self.await_exit(node, 0)
-        for path in snapshots():
-            path.write_bytes(path.read_bytes()[:-1])
+        damage(raft)
         self.await_exit(self.launch(node), 6)
         forced = subprocess.run([WALRUSD, "--data-dir", node.folder, "--force-new-cluster"], capture_output=True, text=True, check=True)
         self.assertIn("this damage has cost nothing", forced.stdout)

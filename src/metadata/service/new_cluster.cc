@@ -132,7 +132,7 @@ Result<NewCluster> force_new_cluster(io::Disk& disk, const NewClusterOptions& op
   NewCluster made;
   for (const Error& error : check_stored_files(disk, directory, witness)) made.damage.push_back(error.detail);
   ClusterState state;
-  const auto gaps = salvage_stored_state(disk, directory, state);
+  const auto gaps = salvage_stored_state(disk, directory, witness, state);
   if (!gaps) return gaps.error().code == ErrorCode::kCorrupt ? beyond_repair(gaps.error().detail) : fail(gaps.error());
   made.damage.insert(made.damage.end(), gaps->begin(), gaps->end());
   made.stored = state.view();
@@ -144,7 +144,7 @@ Result<NewCluster> force_new_cluster(io::Disk& disk, const NewClusterOptions& op
     return fail(ErrorCode::kRefused, fmt::format("{}: node {} is no member of a cluster", directory, self));
   }
   const raft::Members members{{.raft_id = node->raft_id, .node_id = self, .address = node->peer_address}};
-  made.lacks_entries = !gaps->empty() || (!made.damage.empty() && !raft::is_log_whole(disk, directory, witness));
+  made.lacks_entries = !gaps->empty() || (!made.damage.empty() && !raft::has_log_end(disk, directory, witness));
   // The survivor of a cluster always lacks the end of the log, and has no better way out.
   if (!gaps->empty() || (made.lacks_entries && is_only_node(*made.stored, self))) {
     WALRUS_ASSIGN(made.left_out, topics_that_need_every_entry(*made.stored, options));

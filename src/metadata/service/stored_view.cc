@@ -81,7 +81,7 @@ std::vector<Error> check_stored_files(io::Disk& disk, const std::string& directo
 }
 
 Result<std::vector<std::string>> salvage_stored_state(io::Disk& disk, const std::string& directory,
-                                                      ClusterState& state) {
+                                                      const std::string& witness, ClusterState& state) {
   std::vector<std::string> gaps;
   WALRUS_TRY(restore_needed_snapshot(disk, directory, state));
   const auto whole = view_after_stored_log(disk, directory, state);
@@ -95,7 +95,9 @@ Result<std::vector<std::string>> salvage_stored_state(io::Disk& disk, const std:
     }
     if (const Status status = apply(state, index, entry); !status) return located(status.error(), directory);
   }
-  if (gaps.empty()) gaps.push_back(fmt::format("the entries after {} of the Raft log are lost", state.version()));
+  if (gaps.empty() && !raft::has_log_end(disk, directory, witness)) {
+    gaps.push_back(fmt::format("the entries after {} of the Raft log are lost", state.version()));
+  }
   return gaps;
 }
 

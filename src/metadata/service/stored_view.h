@@ -22,9 +22,9 @@ Result<ViewPtr> read_stored_view(io::Disk& disk, const std::string& directory);
 /// What is wrong with each of Raft's files there (raft/file_check.h).
 std::vector<Error> check_stored_files(io::Disk& disk, const std::string& directory, const std::string& witness);
 /// As read_stored_view(), into a new `state`, but passes over damaged entries of the log. Returns a sentence for each
-/// gap, and at least one if the log is damaged.
+/// gap after the snapshot, and for a damaged log that may have lost its end.
 Result<std::vector<std::string>> salvage_stored_state(io::Disk& disk, const std::string& directory,
-                                                      ClusterState& state);
+                                                      const std::string& witness, ClusterState& state);
 /// As read_stored_view(), for a `state` that has the newest snapshot already.
 Result<ViewPtr> view_after_stored_log(io::Disk& disk, const std::string& directory, ClusterState& state);
 
