@@ -72,9 +72,10 @@ Status check_dead_letters(const View& view, std::string_view topic, const QueueS
   const auto lacks = [&](std::string_view operation, std::string_view name) {
     return fail(
         ErrorCode::kNotAllowed,
-        fmt::format("user {}, who has set the dead-letter topic, has no right to {} topic {}{}: grant it, or set "
-                    "the dead-letter topic again as another user",
-                    user.user, operation, name, note_on_groups(user)));
+        fmt::format(
+            "user {}, who has set the dead-letter topic, has no right to {} topic {}{}: change the ACLs, or set "
+            "the dead-letter topic again as another user",
+            user.user, operation, name, note_on_groups(user)));
   };
   if (view.access() && user.by_password && !view.access()->users.contains(user.user)) {
     return fail(ErrorCode::kNotAllowed,
