@@ -42,8 +42,7 @@ std::string later_gaps_text(const replication::Mending& mending) {
 std::string advice_for_missing(const DamageFacts& facts, Offset next_intact) {
   if (facts.any_node_is_down) return kStartNodes;
   if (!facts.is_confirmed) {
-    return "A node that is not listed for the segment may still have these records. Give nothing up yet, and ask "
-           "again in a minute.";
+    return "The nodes look for these records once more. Give nothing up yet, and ask again in a minute.";
   }
   return fmt::format(
       "Stop the node and put the file back from a copy. To give "

@@ -19,13 +19,6 @@ constexpr io::Duration kFollowInterval = std::chrono::seconds(1);
 constexpr io::Duration kRecheckDelay = std::chrono::minutes(1);
 constexpr io::Duration kGiveUpRetryDelay = std::chrono::seconds(5);
 
-/// Otherwise a node that is not listed for the segment may have a replica from earlier, and offer it.
-bool all_nodes_hold(const metadata::View& view, const metadata::SegmentInfo& segment) {
-  return std::ranges::all_of(view.nodes(), [&segment](const auto& node) {
-    return node.second.state == metadata::NodeState::kRemoved || segment.has_replica(node.first);
-  });
-}
-
 }  // namespace
 
 void Scrubber::follow_damage() {
@@ -180,15 +173,15 @@ void Scrubber::report(Problems& problems) const {
     if (target.segment->sealed() && damage.from >= target.segment->end) continue;  // the seal has cut the damage off
     const Circumstances now = circumstances_of(target);
     const bool is_mended = damage.mended && damage.mended->began_in == now;
-    auto problem = problem_of_damage(
-        {.segment = *target.segment,
-         .self = options_.self,
-         .held_beside = now.other_holders > 0,
-         .any_node_is_down = now.any_node_is_down,
-         .others = damage.others,
-         .from = damage.from,
-         .mending = is_mended ? std::optional(damage.mended->result) : std::nullopt,
-         .is_confirmed = is_mended && (damage.mended->is_confirmed || all_nodes_hold(*view, *target.segment))});
+    auto problem =
+        problem_of_damage({.segment = *target.segment,
+                           .self = options_.self,
+                           .held_beside = now.other_holders > 0,
+                           .any_node_is_down = now.any_node_is_down,
+                           .others = damage.others,
+                           .from = damage.from,
+                           .mending = is_mended ? std::optional(damage.mended->result) : std::nullopt,
+                           .is_confirmed = is_mended && (damage.mended->is_confirmed || view->nodes().size() == 1)});
     if (!problem) continue;
     if (!target.segment->sealed() && target.segment->replicas.size() == 1 && shard_.store.find(key) == nullptr) {
       problems.add(ProblemKind::kUnwritable, target.partition->name, "its only replica cannot be opened",
