@@ -2,6 +2,7 @@
 # installed packages (see tests/package).
 cmake_minimum_required(VERSION 3.25...4.4)
 project(walrus_examples LANGUAGES CXX)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and Debian's clang comes without the scanner
 if(NOT TARGET walrus::store)
   find_package(walrus REQUIRED COMPONENTS store client)
 endif()
