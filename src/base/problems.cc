@@ -21,8 +21,9 @@ std::string_view state_of(ProblemKind kind, bool one) {
 }  // namespace
 
 void PartitionCount::add(std::string_view name) {
-  if (std::ranges::count(names, name) > 0) return;
+  if (std::ranges::count(names, name) > 0 || (count > 0 && name == last)) return;
   ++count;
+  last = name;
   if (names.size() < kMaxNames) names.emplace_back(name);
 }
 
@@ -62,7 +63,7 @@ Problem& Problems::entry_for(ProblemKind kind, std::string_view cause, std::stri
     if (++causes < kMaxCausesOfKind) continue;
     // The advice for one cause may destroy data if it is followed for another.
     known.cause = "further causes, which the log of the node tells";
-    known.advice = "Deal with the other problems of this kind first. Then these are listed, with their own advice.";
+    known.advice = "Look up each partition there: the offsets in other advice do not apply to it.";
     return known;
   }
   return list_.emplace_back(Problem{kind, std::string(cause), std::string(advice)});

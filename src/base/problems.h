@@ -41,6 +41,7 @@ struct PartitionCount {
 
   std::uint64_t count = 0;
   std::vector<std::string> names = {};
+  std::string last = {};  ///< a partition without a name above counts once if it is added several times in a row
 
   void add(std::string_view name);
   void add(const PartitionCount& more);

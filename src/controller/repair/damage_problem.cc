@@ -48,11 +48,20 @@ std::string advice_for_missing(const DamageFacts& facts, Offset next_intact) {
       "Stop the node and put the file back from a copy. To give "
       "the records up, move each group that stops there "
       "with `walrus-cli group reset <group> --topic <topic> --partition <n> --to {0}`{1}. When the records before them "
-      "are no longer needed, `walrus-cli topic trim <topic> --partition <n> --before {0}` deletes all up to there.",
-      next_intact, facts.mending && !facts.mending->later.empty() ? ", and likewise past each later gap" : "");
+      "are no longer needed, `walrus-cli topic trim <topic> --partition <n> --before {0}` deletes all up to there.{2}",
+      next_intact, facts.mending && !facts.mending->later.empty() ? ", and likewise past each later gap" : "",
+      facts.is_compact_only
+          ? " That needs cleanup.policy=compact,delete for the moment, and loses the keys that have no later record."
+          : "");
 }
 
 }  // namespace
+
+std::string missing_offsets_text(const replication::Mending& mending, bool held_beside) {
+  const auto [begin, end] = mending.missing.value_or(replication::MissingOffsets());
+  return fmt::format("offsets {} to {} cannot be read, because of damage in {} that is up{}", begin, end.value() - 1,
+                     held_beside ? "every replica" : "the only replica", later_gaps_text(mending));
+}
 
 std::optional<Problem> problem_of_damage(const DamageFacts& facts) {
   const metadata::SegmentInfo& segment = facts.segment;
@@ -77,12 +86,8 @@ std::optional<Problem> problem_of_damage(const DamageFacts& facts) {
         ProblemKind::kBadReplica, "the replica here is damaged, and no other one is whole",
         "Readers get each batch from a replica that has it. Check the disks, and remove none of these nodes."};
   }
-  const auto [begin, end] = *facts.mending->missing;
-  return Problem{
-      ProblemKind::kUnreadable,
-      fmt::format("offsets {} to {} cannot be read, because of damage in {} that is up{}", begin, end.value() - 1,
-                  facts.held_beside ? "every replica" : "the only replica", later_gaps_text(*facts.mending)),
-      advice_for_missing(facts, end)};
+  return Problem{ProblemKind::kUnreadable, missing_offsets_text(*facts.mending, facts.held_beside),
+                 advice_for_missing(facts, facts.mending->missing->end)};
 }
 
 }  // namespace walrus::controller

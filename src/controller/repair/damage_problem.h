@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 
 #include "base/problems.h"
 #include "metadata/state/partitions/segments.h"
@@ -17,8 +18,12 @@ struct DamageFacts {
   replication::OtherHolders others = replication::OtherHolders::kUnknown;
   std::optional<Offset> from;                   ///< where the damage begins; empty if it was found before the restart
   std::optional<replication::Mending> mending;  ///< empty until it has ended
+  bool is_compact_only = false;                 ///< by the topic's cleanup.policy
   bool is_confirmed = false;                    ///< no other node can be expected to bring the missing records
 };
+
+/// "offsets 3 to 7 cannot be read, …". REQUIRES: some are missing.
+std::string missing_offsets_text(const replication::Mending& mending, bool held_beside);
 
 /// The returned problem does not name the partition; the caller adds it. Nothing if the damage affects no record.
 std::optional<Problem> problem_of_damage(const DamageFacts& facts);

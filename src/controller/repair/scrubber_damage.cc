@@ -95,6 +95,13 @@ io::Flow<> Scrubber::replace_or_mend(Target target) {
       co_return check_soon(key);
     }
   }
+  const auto known = damaged_.find(key);
+  const bool is_logged =
+      known != damaged_.end() && known->second.mended && known->second.mended->result.missing == mended.missing;
+  if (mended.is_conclusive && mended.missing && !is_logged) {
+    log::error("topic {} segment {}: {}", target.partition->name, key.segment,
+               missing_offsets_text(mended, !holders.empty()));
+  }
   if (damaged_.contains(key)) note_mending(damaged_[key], mended, began_in);
   // A second check may have given the replica up meanwhile, and repair may have made a new one.
   const bool is_the_same = damaged_.contains(key) || damaged_.size() >= kMaxSuspects;
@@ -181,6 +188,7 @@ void Scrubber::report(Problems& problems) const {
                            .others = damage.others,
                            .from = damage.from,
                            .mending = is_mended ? std::optional(damage.mended->result) : std::nullopt,
+                           .is_compact_only = target.partition->topic->effective.compact_only,
                            .is_confirmed = is_mended && (damage.mended->is_confirmed || view->nodes().size() == 1)});
     if (!problem) continue;
     if (!target.segment->sealed() && target.segment->replicas.size() == 1 && shard_.store.find(key) == nullptr) {

@@ -42,6 +42,12 @@ TEST(Problems, CausesThatAreMergedDoNotShareTheAdviceForOne) {
   EXPECT_NE(problems.list().back().advice, "Trim.");
 }
 
+TEST(Problems, APartitionWithSeveralCausesCountsOnce) {
+  Problems problems;
+  for (int i = 0; i < 100; ++i) problems.add(ProblemKind::kUnreadable, std::to_string(i / 2), std::to_string(i), "");
+  EXPECT_EQ(problems.list().back().partitions.count, 47U);
+}
+
 TEST(Problems, AnyNumberOfCausesTakesBoundedSpaceAndLosesNoCount) {
   Problems problems;
   for (int i = 0; i < 1'000; ++i) problems.add(ProblemKind::kUnreadable, std::to_string(i), std::to_string(i), "");
