@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <vector>
 
 #include "base/limits.h"
@@ -39,6 +40,8 @@ struct HolderCheck {
   SealedSegment segment;
   std::vector<NodeId> holders;
   std::uint64_t version = 0;
+  /// Set if this node is a listed holder, too, so that its replica had the sealed content: the size of that, or 0.
+  std::optional<std::uint64_t> own_bytes = {};
 };
 
 /// Reads the segment from the disk of one holder after the other, until one has sent all of it.

@@ -52,6 +52,11 @@ storage::Segment* mendable_replica(storage::ShardStore& store, const SealedSegme
   return has_all_offsets && (segment.hash == 0 || own->hash() == segment.hash) ? own : nullptr;
 }
 
+/// A listed holder's replica that was opened with damage, or cut short. It ends there until it is examined again.
+bool ends_early(const HolderCheck& check, const storage::Segment* own) {
+  return check.own_bytes && own != nullptr && (own->damaged() || own->end() < check.segment.end);
+}
+
 /// One pass over the segment.
 class Walk {
  public:
@@ -87,6 +92,10 @@ class Walk {
       });
       if (auto piece = accept(batches, offset)) co_return piece;
     }
+    co_return co_await read_from_holders(offset, max_bytes);
+  }
+
+  io::Flow<std::optional<Piece>> read_from_holders(Offset offset, std::size_t max_bytes) {
     for (const NodeId holder : check_.holders) {
       const auto batches = co_await fetch_from_holder(check_.transport, holder, segment_.key, offset, check_.version,
                                                       {.max_bytes = max_bytes});
@@ -107,7 +116,7 @@ class Walk {
   void keep(const Piece& piece, std::uint64_t position) {
     if (!piece.is_from_holder || sources_ == Sources::kHoldersOnly) return;
     storage::Segment* const own = store_.find(segment_.key);
-    const bool is_mendable = own != nullptr && (own->damaged() || mendable_replica(store_, segment_) != nullptr);
+    const bool is_mendable = ends_early(check_, own) || mendable_replica(store_, segment_) != nullptr;
     const bool is_written = is_mendable && own->overwrite(position, piece.batches);
     result_.has_written |= is_written;
     result_.lacks_batches |= !is_written && piece.end > wanted_from_;
@@ -124,25 +133,41 @@ class Walk {
       if (!found) result_.is_conclusive = false;
       later = found.value_or(std::nullopt);
     }
-    if (!later || later->offset <= gap.offset || later->offset > segment_.end) {
-      // The file here ends before the gap does. A holder whose file has the last batch can tell where it ends.
-      const bool is_left_to_holder = (co_await read(before(segment_.end), 1)).has_value();
-      if (!is_left_to_holder) co_await note_gaps_within({gap.offset, segment_.end});
-      result_.lacks_batches |= segment_.end > wanted_from_;
-      co_return OffsetPosition{segment_.end, gap.position};
+    if (later && later->offset > gap.offset && later->offset <= segment_.end) {
+      co_await note_gaps_within({gap.offset, co_await take_from_behind(gap, *later)});
+      co_return *later;
     }
-    OffsetPosition back = *later;
-    while (before(back.offset) > gap.offset) {
-      co_await io::delay(check_.loop, io::Duration(0));
-      const auto piece = co_await read(before(back.offset), 1);
-      if (!piece || piece->end != back.offset || piece->begin <= gap.offset) break;
-      const std::uint64_t size = total_size(piece->batches);
-      if (gap.position + size >= back.position) break;
-      back = {piece->begin, back.position - size};
-      keep(*piece, back.position);
+    // The file here ends before the gap does. A holder whose file has the last batch can tell where the gap ends.
+    const OffsetPosition end{segment_.end, check_.own_bytes.value_or(0)};
+    const bool is_left_to_holder = (co_await read(before(end.offset), 1)).has_value();
+    if (!is_left_to_holder) co_await note_gaps_within({gap.offset, end.offset});
+    const Offset taken_from = co_await take_from_behind(gap, end);
+    result_.lacks_batches |= taken_from > wanted_from_;
+    co_return end;
+  }
+
+  /// Takes the holders' batches before `later`, back to the first one that none has. Returns where they begin.
+  io::Flow<Offset> take_from_behind(OffsetPosition gap, OffsetPosition later) {
+    Piece taken{.batches = {}, .begin = later.offset, .end = later.offset, .is_from_holder = true};  // the last first
+    std::uint64_t position = later.position;
+    for (bool has_more = true; has_more; later = {taken.begin, position}) {
+      while (has_more && later.position - position < limits::kRepairChunkBytes) {
+        co_await io::delay(check_.loop, io::Duration(0));
+        std::optional<Piece> piece;
+        if (before(taken.begin) > gap.offset) piece = co_await read_from_holders(before(taken.begin), 1);
+        has_more = piece && piece->end == taken.begin && piece->begin > gap.offset &&
+                   gap.position + total_size(piece->batches) < position;
+        if (!has_more) break;
+        position -= total_size(piece->batches);
+        taken.begin = piece->begin;
+        taken.batches.insert(taken.batches.end(), piece->batches.rbegin(), piece->batches.rend());
+      }
+      std::ranges::reverse(taken.batches);
+      if (!taken.batches.empty()) keep(taken, position);
+      taken.batches.clear();
+      taken.end = taken.begin;
     }
-    co_await note_gaps_within({gap.offset, back.offset});
-    co_return *later;
+    co_return taken.begin;
   }
 
   /// The first and the last batch of `range` are missing. Those between them may be readable, although their positions
@@ -201,9 +226,8 @@ class Walk {
 io::Flow<Mending> mend_from_holders(HolderCheck check, storage::ShardStore& store, Offset wanted_from) {
   Walk walk(check, store, wanted_from, Walk::Sources::kOwnAndHolders);
   Mending mended = co_await walk.run();
-  // A replica that was opened with damage ends there until it is examined again.
   storage::Segment* const own = store.find(check.segment.key);
-  if (mended.has_written && own != nullptr && own->damaged() && !own->examine_again()) mended.is_conclusive = false;
+  if (mended.has_written && ends_early(check, own) && !own->examine_again()) mended.is_conclusive = false;
   if (!mended.is_conclusive || mended.lacks_batches) co_return mended;
   SegmentVerifier verifier(check.loop, store, io::DiskClass::kRepair, check.segment);
   mended.is_whole = (co_await verifier.verify_stored()).has_value();

@@ -2,7 +2,7 @@
 // different places still have every record between them, so each takes the batches that it lacks from the others.
 //
 // A batch has the same position in all replicas' files. Past a batch that no replica has, the positions are found from
-// behind, starting at the next batch that is intact here.
+// behind, starting at the next batch that is intact here, or at the end of the segment.
 //
 // Loop thread only.
 #pragma once
@@ -33,7 +33,7 @@ struct Mending {
 };
 
 /// Overwrites each damaged batch of the replica in `store` with that of a holder, and notes the batches that none has.
-/// An undamaged replica that is too short, or one with other content, is only read.
+/// A replica with other content is only read, and so is one that is too short, unless this node is a listed holder.
 io::Flow<Mending> mend_from_holders(HolderCheck check, storage::ShardStore& store, Offset wanted_from = {});
 
 /// Whether the replica in `store` should take the place of a holder: after `mended`, it lacks fewer records than all

@@ -144,12 +144,12 @@ class Segment {
     read(from, limit, max_bytes, std::move(done));
   }
   /// Blocking. Overwrites damaged bytes in the segment's file with good copies of the batches; durable when it returns.
-  /// REQUIRES: the batches equal those that were appended, and `position` is that of the first. Only the file of a
-  /// damaged() segment can grow.
+  /// REQUIRES: the batches equal those that were appended, and `position` is that of the first. The file can grow only
+  /// if it is damaged(), or has all that was appended, synced.
   virtual Status overwrite(std::uint64_t /*position*/, const Batches& /*batches*/) {
     return fail(ErrorCode::kUnsupported);
   }
-  /// Blocking. For a damaged() segment after overwrite(): examines the file again, as when the segment was opened.
+  /// Blocking. For such a file after overwrite(): examines the file again, as when the segment was opened.
   virtual Status examine_again() { return fail(ErrorCode::kUnsupported); }
   /// The first known boundary after the damaged batch that has `offset`: an intact batch, an entry of the index, or the
   /// end of the file. Nothing if the file ends in the damage. `done` may run before the call returns.

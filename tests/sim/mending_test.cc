@@ -1,4 +1,5 @@
 // Sealed segments whose replicas were all damaged while their nodes were stopped.
+#include "storage/record_batch.h"
 #include "tests/sim/damage_story.h"
 
 namespace walrus::sim {
@@ -45,6 +46,22 @@ TEST_P(StoppedNodes, MendEachOtherIfTheOnlyIntactStartIsInAFileThatIsCutShort) {
     ASSERT_TRUE(opened.value()->truncate(50'000));
   });
   expect_mended();
+}
+
+TEST_P(StoppedNodes, ReplicasThatAreCutShortGetWhatFollowsABatchThatNoneHas) {
+  damage_while_stopped([&](NodeId id, const std::string& path) {
+    const std::uint64_t batch_bytes = storage::parse_batch_header(cluster_.disk(id).read_file(path).value())->size;
+    cluster_.disk(id).flip_bits(path, 10'000);
+    if (id == NodeId(1)) return;
+    // Node 2 is cut before the damage, and node 3 after it. The cut of node 2 leaves no part of a batch.
+    const auto opened = cluster_.disk(id).open(path, {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr);
+    ASSERT_TRUE(opened.value()->truncate(id == NodeId(2) ? batch_bytes : 50'000));
+  });
+  EXPECT_TRUE(soon([&] { return advice().contains("--before 4`"); }, std::chrono::seconds(150))) << told();
+  trim_exactly("a", 4);
+  expect_well();
+  cluster_.kill_process(NodeId(1));
+  EXPECT_TRUE(soon([&] { return unread("a", 4).empty(); })) << unread("a", 4);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, StoppedNodes, testing::Values(1, 2, 3));

@@ -215,7 +215,7 @@ Status LocalSegment::overwrite(std::uint64_t position, const Batches& batches) {
   if (closed_) return fail(*closed_);
   std::string bytes;
   for (const SharedBytes& batch : batches) bytes.append(batch.view());
-  if (!damaged_) {
+  if (!is_at_rest()) {
     if (position >= written().position || cutting()) return fail(ErrorCode::kConflict, "the file ends before them");
     bytes.resize(std::min<std::uint64_t>(bytes.size(), written().position - position));
   }
@@ -226,10 +226,16 @@ Status LocalSegment::overwrite(std::uint64_t position, const Batches& batches) {
   return file->sync();
 }
 
-/// A damaged segment has never accepted an append or a cut, so nothing of it is in memory or in flight.
+/// Nothing is only in memory, or in flight. A damaged segment has never accepted an append or a cut.
+bool LocalSegment::is_at_rest() const {
+  const std::uint64_t end = end_.location.position;
+  return damaged_ || (status_ && !cutting() && !cut_unsynced() && synced().position == end &&
+                      durable_.position == end && flush_state_.syncing == FlushState::Work::kIdle);
+}
+
 Status LocalSegment::examine_again() {
   if (closed_) return fail(*closed_);
-  if (!damaged_) return {};
+  if (!is_at_rest()) return fail(ErrorCode::kConflict, "the file is being written");
   auto before = std::exchange(file_, std::make_shared<SegmentFile>(context_, key_, base_));
   Status opened = open();
   if (!opened) file_ = std::move(before);

@@ -151,6 +151,7 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
     io::Task done;
   };
 
+  bool is_at_rest() const;
   bool has_caught_up(std::uint64_t max_bytes) const;
   void end_catch_up();
   void continue_in_tail(Batches& batches, Offset limit, std::size_t max_bytes) const;
