@@ -64,6 +64,16 @@ TEST_P(StoppedNodes, ReplicasThatAreCutShortGetWhatFollowsABatchThatNoneHas) {
   EXPECT_TRUE(soon([&] { return unread("a", 4).empty(); })) << unread("a", 4);
 }
 
+TEST_P(StoppedNodes, ALostReplicaGetsWhatFollowsABatchThatNoneHas) {
+  damage_while_stopped([&](NodeId id, const std::string& path) {
+    if (id != NodeId(1)) return cluster_.disk(id).flip_bits(path, 10'000);
+    ASSERT_TRUE(cluster_.disk(id).remove(path));
+  });
+  EXPECT_TRUE(soon([&] { return advice().contains("--before 4`"); }, std::chrono::seconds(150))) << told();
+  trim_exactly("a", 4);
+  expect_well();
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, StoppedNodes, testing::Values(1, 2, 3));
 
 }  // namespace

@@ -221,7 +221,13 @@ Status LocalSegment::overwrite(std::uint64_t position, const Batches& batches) {
   }
   const std::string path = layout::segment_log(context_->directory, key_);
   context_->surveys.forget(path);
-  WALRUS_ASSIGN(const auto file, context_->disk.open(path, {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr));
+  using Mode = io::OpenOptions::Mode;
+  const bool may_be_lost = written().position == 0;  // if a crash undoes its creation, it is mended again
+  const std::string directory = layout::topic_directory(context_->directory, key_.partition);
+  if (may_be_lost) WALRUS_TRY(context_->disk.make_durable_directories(directory));
+  WALRUS_ASSIGN(const auto file,
+                context_->disk.open(path, {.mode = may_be_lost ? Mode::kCreate : Mode::kReadWrite}, nullptr));
+  if (may_be_lost) context_->files.needs_sync(directory);
   WALRUS_TRY(file->write(position, bytes));
   return file->sync();
 }
