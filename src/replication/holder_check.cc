@@ -23,7 +23,7 @@ io::Flow<Status> check_source(io::Loop& loop, SealedSegment segment, SegmentSour
     }
     co_await io::delay(loop, io::Duration(0));
   }
-  co_return segment.hash == 0 || hash == segment.hash ? Status() : fail(ErrorCode::kCorrupt);
+  co_return segment.hash == 0 || hash == segment.hash ? Status() : fail(ErrorCode::kCorrupt, kOtherContent);
 }
 
 io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, NodeId holder, storage::SegmentKey key,
@@ -42,13 +42,16 @@ io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, N
   co_return reply ? split_batches(reply->body) : fail(reply.error());
 }
 
+io::Flow<Status> check_holder(const HolderCheck& check, NodeId holder) {
+  return check_source(check.loop, check.segment, [&check, holder](Offset from) {
+    return fetch_from_holder(check.transport, holder, check.segment.key, from, check.version, {.uncached = true});
+  });
+}
+
 io::Flow<OtherHolders> check_holders(HolderCheck check) {
   OtherHolders best = OtherHolders::kNoneIsIntact;
   for (const NodeId holder : check.holders) {
-    const SegmentSource source = [&check, holder](Offset from) {
-      return fetch_from_holder(check.transport, holder, check.segment.key, from, check.version, {.uncached = true});
-    };
-    const Status whole = co_await check_source(check.loop, check.segment, source);
+    const Status whole = co_await check_holder(check, holder);
     if (whole) co_return OtherHolders::kOneIsIntact;
     if (!storage::is_fault_of_file(whole.error())) best = OtherHolders::kUnknown;
   }

@@ -44,6 +44,9 @@ struct HolderCheck {
   std::optional<std::uint64_t> own_bytes = {};
 };
 
+/// As check_source(), from the holder's disk. `check` outlives the flow.
+io::Flow<Status> check_holder(const HolderCheck& check, NodeId holder);
+
 /// Reads the segment from the disk of one holder after the other, until one has sent all of it.
 io::Flow<OtherHolders> check_holders(HolderCheck check);
 

@@ -1,6 +1,7 @@
 #include "replication/segment_mending.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "storage/record_batch.h"
@@ -69,8 +70,9 @@ class Walk {
     result_.is_conclusive = true;
     for (OffsetPosition at{segment_.base, 0}; at.offset < segment_.end && result_.is_conclusive;) {
       co_await io::delay(check_.loop, io::Duration(0));
-      const auto piece = co_await read(at.offset, limits::kRepairChunkBytes);
-      if (!piece || piece->begin != at.offset || piece->end > segment_.end) {
+      auto piece = co_await read(at.offset, limits::kRepairChunkBytes);
+      if (piece && piece->is_from_holder) co_await fit_into_gap(*piece, at);
+      if (!piece || piece->batches.empty() || piece->begin != at.offset || piece->end > segment_.end) {
         at = co_await pass_gap(at);
         continue;
       }
@@ -99,12 +101,54 @@ class Walk {
     for (const NodeId holder : check_.holders) {
       const auto batches = co_await fetch_from_holder(check_.transport, holder, segment_.key, offset, check_.version,
                                                       {.max_bytes = max_bytes});
-      if (auto piece = accept(batches, offset)) {
-        piece->is_from_holder = true;
-        co_return piece;
-      }
+      auto piece = accept(batches, offset);
+      if (!piece || co_await has_other_content(holder)) continue;
+      piece->is_from_holder = true;
+      co_return piece;
     }
     co_return std::nullopt;
+  }
+
+  /// As after somebody has put back the wrong file.
+  io::Flow<bool> has_other_content(NodeId holder) {
+    if (!other_content_.contains(holder)) {
+      const Status whole = co_await check_holder(check_, holder);
+      if (!whole && !storage::is_fault_of_file(whole.error())) {
+        result_.is_conclusive = false;
+        co_return true;
+      }
+      other_content_[holder] = !whole && whole.error().detail == kOtherContent;
+    }
+    co_return other_content_[holder];
+  }
+
+  /// As Segment::find_past_damage(), in the replica here.
+  io::Flow<std::optional<OffsetPosition>> find_past_gap(Offset gap) {
+    storage::Segment* const own = store_.find(segment_.key);
+    if (own == nullptr) co_return std::nullopt;
+    const auto found = co_await io::completion<Result<std::optional<OffsetPosition>>>(
+        [&](auto done) { own->find_past_damage(gap, std::move(done)); });
+    if (!found) result_.is_conclusive = false;
+    co_return found.value_or(std::nullopt);
+  }
+
+  /// Drops the holder's batches that would overwrite intact ones. A wrong file that is also damaged has no hash that
+  /// would give it away.
+  io::Flow<> fit_into_gap(Piece& piece, OffsetPosition gap) {
+    if (sources_ == Sources::kHoldersOnly) co_return;
+    const auto later = co_await find_past_gap(gap.offset);
+    if (!result_.is_conclusive) piece.batches.clear();
+    if (!later) co_return;
+    std::size_t fitting = 0;
+    for (piece.end = piece.begin; fitting < piece.batches.size(); ++fitting) {
+      const auto header = storage::parse_batch_header(piece.batches[fitting].view());
+      if (!header || header->end_offset() > later->offset) break;
+      gap.position += header->size;
+      if (header->end_offset() == later->offset ? gap.position != later->position : gap.position >= later->position)
+        break;
+      piece.end = header->end_offset();
+    }
+    piece.batches.resize(fitting);
   }
 
   std::optional<Piece> accept(const Result<storage::Batches>& batches, Offset offset) {
@@ -125,14 +169,7 @@ class Walk {
   /// No replica has the batch at `gap`. Takes the batches between it and the next known boundary from behind, and
   /// returns that boundary.
   io::Flow<OffsetPosition> pass_gap(OffsetPosition gap) {
-    storage::Segment* const own = store_.find(segment_.key);
-    std::optional<OffsetPosition> later;
-    if (own != nullptr) {
-      const auto found = co_await io::completion<Result<std::optional<OffsetPosition>>>(
-          [&](auto done) { own->find_past_damage(gap.offset, std::move(done)); });
-      if (!found) result_.is_conclusive = false;
-      later = found.value_or(std::nullopt);
-    }
+    const auto later = co_await find_past_gap(gap.offset);
     if (later && later->offset > gap.offset && later->offset <= segment_.end) {
       co_await note_gaps_within({gap.offset, co_await take_from_behind(gap, *later)});
       co_return *later;
@@ -217,6 +254,7 @@ class Walk {
   storage::ShardStore& store_;
   const Offset wanted_from_;
   const Sources sources_;
+  std::map<NodeId, bool> other_content_;  // of the holders that were checked
   std::uint64_t probes_left_ = kProbesOfAWalk;
   Mending result_;
 };

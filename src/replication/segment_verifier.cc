@@ -30,7 +30,7 @@ io::Flow<Status> SegmentVerifier::verify() {
     co_await io::delay(loop_, io::Duration(0));
   }
   if (partial_ || segment_.hash == 0 || index_.hash() == segment_.hash) co_return Status();
-  co_return fail(ErrorCode::kCorrupt, "the content differs from the sealed one");
+  co_return fail(ErrorCode::kCorrupt, kOtherContent);
 }
 
 io::Flow<Status> SegmentVerifier::check_next() {

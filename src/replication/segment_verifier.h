@@ -25,6 +25,9 @@ struct SealedSegment {
   bool only_copy = false;  ///< no other node holds it, so it is read even if its file has failed
 };
 
+/// The detail of the error for a replica whose batches are all intact, but not those that were sealed.
+inline constexpr const char* kOtherContent = "the content differs from the sealed one";
+
 class SegmentVerifier {
  public:
   /// `loop` and `store` outlive the verifier.

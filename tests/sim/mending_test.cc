@@ -20,6 +20,12 @@ class StoppedNodes : public DamageStory<3> {
       scrub(id);
     }
   }
+  /// Its first segment has the same offsets and the same size.
+  std::string file_of_another_topic() {
+    EXPECT_EQ(request("REGISTER b"), "OK");
+    for (int i = 0; i < 50; ++i) EXPECT_EQ(put("b", 3'000), "OK");
+    return file_of({partition("b")->id, SegmentId(0)});
+  }
   void remove_index(NodeId id, const std::string& path) {
     ASSERT_TRUE(cluster_.disk(id).remove(path.substr(0, path.rfind('.')) + ".idx"));
   }
@@ -72,6 +78,15 @@ TEST_P(StoppedNodes, ALostReplicaGetsWhatFollowsABatchThatNoneHas) {
   EXPECT_TRUE(soon([&] { return advice().contains("--before 4`"); }, std::chrono::seconds(150))) << told();
   trim_exactly("a", 4);
   expect_well();
+}
+
+TEST_P(StoppedNodes, TakeNoBatchOfAWrongFile) {
+  const std::string wrong = file_of_another_topic();
+  damage_while_stopped([&](NodeId id, const std::string& path) {
+    if (id != NodeId(2)) return cluster_.disk(id).flip_bits(path, 10'000 * id.value());
+    ASSERT_TRUE(cluster_.disk(id).replace_file(path, cluster_.disk(id).read_file(wrong).value()));
+  });
+  expect_mended();
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, StoppedNodes, testing::Values(1, 2, 3));
