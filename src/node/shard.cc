@@ -178,6 +178,7 @@ void Shard::open_background_work() {
         node_.backup_->reporter_for(number_));
   }
   broker_->on_damage([this](storage::SegmentKey key) { scrubber_->suspect(key); });
+  broker_->sealed_reader().refuse_if([this](storage::SegmentKey key) { return scrubber_->has_other_content(key); });
   broker_->replicas().on_behind([this] { node_.replica_behind_ = true; });
   failover_->on_incomplete([this](storage::SegmentKey key) { scrubber_->suspect(key); });
 }

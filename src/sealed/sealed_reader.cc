@@ -151,6 +151,11 @@ Result<storage::Segment*> SealedReader::open_local(PartitionId partition, const 
   if (now && now->has_left_nodes(segment.id)) {
     return fail(ErrorCode::kUnavailable, "the segment was cleaned or trimmed meanwhile");
   }
+  if (differs_(key)) {
+    return fail(ErrorCode::kCorrupt,
+                fmt::format("topic {} segment {}: the file here has other records than were sealed",
+                            now ? now->name : "(deleted)", segment.id));
+  }
   WALRUS_ASSIGN(storage::Segment * opened, store_.open_segment(key, segment.base));
   if (opened->end() >= segment.end) return opened;
   damaged_(key);

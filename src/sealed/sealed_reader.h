@@ -27,6 +27,8 @@ class SealedReader {
   /// Called with each segment whose replica on this node turned out to be damaged when it was read.
   using OnDamage = std::function<void(storage::SegmentKey)>;
   void on_damage(OnDamage damaged) { damaged_ = std::move(damaged); }
+  /// A replica here for which `differs` is true is not read: it is known to have other records than were sealed.
+  void refuse_if(std::function<bool(storage::SegmentKey)> differs) { differs_ = std::move(differs); }
   /// Null: this node has no bucket.
   void set_cold_source(ColdSource* cold) { cold_ = cold; }
   ColdSource* cold_source() const { return cold_; }
@@ -89,6 +91,7 @@ class SealedReader {
   storage::DecompressionBudget decompressed_;
   AbortIndex aborts_{metadata_, std::bind_front(&SealedReader::read_batch, this)};
   OnDamage damaged_ = [](storage::SegmentKey) {};
+  std::function<bool(storage::SegmentKey)> differs_ = [](storage::SegmentKey) { return false; };
 };
 
 }  // namespace walrus::sealed

@@ -231,6 +231,19 @@ TEST_P(OneNode, DamageInTheOnlyReplicaIsNamedUntilItIsTrimmed) {
   EXPECT_EQ(damage_found(kOnly), 1U);
 }
 
+TEST_P(OneNode, AFileThatTheScrubHasFoundToBeAnotherTopicsIsNotServed) {
+  ASSERT_EQ(request("REGISTER b"), "OK");
+  for (int i = 0; i < 50; ++i) ASSERT_EQ(put("b", 3'000), "OK");
+  const std::string path = file(0);
+  const std::string wrong = file_of({partition("b")->id, SegmentId(0)});
+  stop_cleanly(kOnly);
+  ASSERT_TRUE(cluster_.disk(kOnly).replace_file(path, cluster_.disk(kOnly).read_file(wrong).value()));
+  restart(kOnly);
+  ASSERT_TRUE(soon([&] { return cluster_.node(kOnly)->ready(); }));
+  scrub(kOnly);
+  EXPECT_THAT(request("FETCH a 0"), HasSubstr("other records than were sealed"));
+}
+
 TEST_P(OneNode, ARestartDoesNotForgetDamage) {
   const std::string damaged = file(0);
   cluster_.disk(kOnly).flip_bits(damaged, 10'000);

@@ -63,6 +63,8 @@ class Scrubber {
   void begin_round(io::Task done);
   /// A reader found damage in this replica: it is checked next. Does not call the store.
   void suspect(storage::SegmentKey key);
+  /// The last check has found intact batches in this replica, but not those that were sealed.
+  bool has_other_content(storage::SegmentKey key) const;
   /// The damage that is known and not repaired yet.
   void report(Problems& problems) const;
 
@@ -95,6 +97,7 @@ class Scrubber {
     std::optional<Mended> mended = {};
     Circumstances checked_in = {};
     io::TimePoint next_check = {};
+    bool has_other_content = false;
   };
 
   enum class Pass { kThoseThatFailToOpen, kAll };

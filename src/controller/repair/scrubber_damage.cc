@@ -61,6 +61,7 @@ io::Flow<> Scrubber::on_damage(Target target, Error error, Offset from) {
   if (known != damaged_.end() || damaged_.size() < kMaxSuspects) {
     Damage& damage = damaged_[key];
     damage.from = from;
+    damage.has_other_content = now.sealed && error.detail == replication::kOtherContent;
     damage.checked_in = now;
     damage.next_check = shard_.loop.now() + kRecheckDelay;
   }
@@ -96,8 +97,8 @@ io::Flow<> Scrubber::replace_or_mend(Target target) {
     }
   }
   const auto known = damaged_.find(key);
-  const bool is_logged =
-      known != damaged_.end() && known->second.mended && known->second.mended->result.missing == mended.missing;
+  const bool is_logged = known != damaged_.end() && known->second.mended &&
+                         known->second.mended->result.missing_count == mended.missing_count;
   if (mended.is_conclusive && mended.missing && !is_logged) {
     log::error("topic {} segment {}: {}", target.partition->name, key.segment,
                missing_offsets_text(mended, !holders.empty()));
@@ -170,6 +171,11 @@ void Scrubber::quarantine(storage::SegmentKey key, Offset base) {
                PartitionNames::of(key.partition), key.segment, aside.error().message());
   }
   if (shard_.on_quarantined) shard_.on_quarantined(key);
+}
+
+bool Scrubber::has_other_content(storage::SegmentKey key) const {
+  const auto known = damaged_.find(key);
+  return known != damaged_.end() && known->second.has_other_content;
 }
 
 void Scrubber::report(Problems& problems) const {
