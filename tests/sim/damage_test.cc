@@ -105,6 +105,16 @@ TEST_P(ThreeNodes, ReplicasThatAreAllDamagedInOnePlaceAreNamedUnreadable) {
   EXPECT_EQ(unread("a", 4), "");
 }
 
+TEST_P(ThreeNodes, AFileThatIsDeletedWhileItsNodeRunsIsWrittenAnewFromDamagedReplicas) {
+  ASSERT_TRUE(soon([&] { return cluster_.missing_copy().empty(); }));
+  for (const NodeId id : cluster_.ids()) until_written_out(id);
+  ASSERT_TRUE(cluster_.disk(NodeId(1)).remove(file(0)));
+  for (const NodeId id : {NodeId(2), NodeId(3)}) cluster_.disk(id).flip_bits(file(0), 10'000);
+  for (const NodeId id : cluster_.ids()) scrub(id);
+  trim_exactly("a", 4);
+  EXPECT_TRUE(soon([&] { return health_of(cluster_).well(); }, 90s)) << told();
+}
+
 TEST_P(ThreeNodes, MendingGoesOnPastABatchThatNoReplicaHas) {
   ASSERT_TRUE(soon([&] { return cluster_.missing_copy().empty(); }));
   for (const NodeId id : cluster_.ids()) cluster_.disk(id).flip_bits(file(0), 10'000);

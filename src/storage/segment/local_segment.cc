@@ -222,12 +222,13 @@ Status LocalSegment::overwrite(std::uint64_t position, const Batches& batches) {
   const std::string path = layout::segment_log(context_->directory, key_);
   context_->surveys.forget(path);
   using Mode = io::OpenOptions::Mode;
-  const bool may_be_lost = written().position == 0;  // if a crash undoes its creation, it is mended again
+  WALRUS_ASSIGN(const bool is_there, context_->disk.exists(path));
+  const bool is_lost = !is_there && is_at_rest();  // if a crash undoes its creation, it is mended again
   const std::string directory = layout::topic_directory(context_->directory, key_.partition);
-  if (may_be_lost) WALRUS_TRY(context_->disk.make_durable_directories(directory));
+  if (is_lost) WALRUS_TRY(context_->disk.make_durable_directories(directory));
   WALRUS_ASSIGN(const auto file,
-                context_->disk.open(path, {.mode = may_be_lost ? Mode::kCreate : Mode::kReadWrite}, nullptr));
-  if (may_be_lost) context_->files.needs_sync(directory);
+                context_->disk.open(path, {.mode = is_lost ? Mode::kCreate : Mode::kReadWrite}, nullptr));
+  if (is_lost) context_->files.needs_sync(directory);
   WALRUS_TRY(file->write(position, bytes));
   return file->sync();
 }
