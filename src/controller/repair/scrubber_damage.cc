@@ -1,6 +1,7 @@
 // What the scrubber does about a damaged replica, and what it reports.
 #include <algorithm>
 #include <iterator>
+#include <string_view>
 #include <utility>
 
 #include "base/code_probe.h"
@@ -18,6 +19,20 @@ namespace {
 constexpr io::Duration kFollowInterval = std::chrono::seconds(1);
 constexpr io::Duration kRecheckDelay = std::chrono::minutes(1);
 constexpr io::Duration kGiveUpRetryDelay = std::chrono::seconds(5);
+
+void log_damage(std::string_view partition, SegmentId segment, const Error& error, bool held_beside) {
+  log::error("topic {} segment {}: the copy here is damaged: {}{}", partition, segment, error.message(),
+             held_beside
+                 ? "; it is repaired from the other nodes. After a restore from a backup this is no fault of the disk"
+                 : "; no other holder is up, and it is kept");
+}
+
+void log_missing(std::string_view partition, const replication::HolderCheck& check,
+                 const replication::Mending& mended) {
+  if (!mended.is_conclusive || !mended.missing) return;
+  log::error("topic {} segment {}: {}", partition, check.segment.key.segment,
+             missing_offsets_text(mended, !check.holders.empty()));
+}
 
 }  // namespace
 
@@ -51,11 +66,7 @@ io::Flow<> Scrubber::on_damage(Target target, Error error, Offset from) {
   const auto known = damaged_.find(key);
   if (known == damaged_.end() || !known->second.from) {
     ++counters_.damage_found;
-    log::error("topic {} segment {}: the copy here is damaged: {}{}", target.partition->name, key.segment,
-               error.message(),
-               now.other_holders > 0
-                   ? "; it is repaired from the other nodes. After a restore from a backup this is no fault of the disk"
-                   : "; no other holder is up, and it is kept");
+    log_damage(target.partition->name, key.segment, error, now.other_holders > 0);
   }
   if (known == damaged_.end() && damaged_.size() < kMaxSuspects) shard_.marks.add(key);
   if (known != damaged_.end() || damaged_.size() < kMaxSuspects) {
@@ -96,13 +107,9 @@ io::Flow<> Scrubber::replace_or_mend(Target target) {
       co_return check_soon(key);
     }
   }
-  const auto known = damaged_.find(key);
-  const bool is_logged = known != damaged_.end() && known->second.mended &&
-                         known->second.mended->result.missing_count == mended.missing_count;
-  if (mended.is_conclusive && mended.missing && !is_logged) {
-    log::error("topic {} segment {}: {}", target.partition->name, key.segment,
-               missing_offsets_text(mended, !holders.empty()));
-  }
+  const auto earlier = damaged_.contains(key) ? damaged_[key].mended : std::nullopt;
+  if (!earlier || earlier->result.missing_count != mended.missing_count)
+    log_missing(target.partition->name, check, mended);
   if (damaged_.contains(key)) note_mending(damaged_[key], mended, began_in);
   // A second check may have given the replica up meanwhile, and repair may have made a new one.
   const bool is_the_same = damaged_.contains(key) || damaged_.size() >= kMaxSuspects;
