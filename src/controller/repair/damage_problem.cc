@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <string>
 
+#include "base/log.h"
+
 namespace walrus::controller {
 namespace {
 
@@ -55,12 +57,26 @@ std::string advice_for_missing(const DamageFacts& facts, Offset next_intact) {
           : "");
 }
 
-}  // namespace
-
 std::string missing_offsets_text(const replication::Mending& mending, bool held_beside) {
   const auto [begin, end] = mending.missing.value_or(replication::MissingOffsets());
   return fmt::format("offsets {} to {} cannot be read, because of damage in {} that is up{}", begin, end.value() - 1,
                      held_beside ? "every replica" : "the only replica", later_gaps_text(mending));
+}
+
+}  // namespace
+
+void log_damage(std::string_view partition, SegmentId segment, const Error& error, bool held_beside) {
+  log::error("topic {} segment {}: the copy here is damaged: {}{}", partition, segment, error.message(),
+             held_beside
+                 ? "; it is repaired from the other nodes. After a restore from a backup this is no fault of the disk"
+                 : "; no other holder is up, and it is kept");
+}
+
+void log_missing(std::string_view partition, const replication::HolderCheck& check,
+                 const replication::Mending& mended) {
+  if (!mended.is_conclusive || !mended.missing) return;
+  log::error("topic {} segment {}: {}", partition, check.segment.key.segment,
+             missing_offsets_text(mended, !check.holders.empty()));
 }
 
 std::optional<Problem> problem_of_damage(const DamageFacts& facts) {
@@ -81,6 +97,12 @@ std::optional<Problem> problem_of_damage(const DamageFacts& facts) {
                    "Ask again in a moment."};
   }
   if (!facts.mending->lacks_batches) return std::nullopt;  // the partition was trimmed past the damage
+  if (!facts.mending->missing && facts.has_other_content) {
+    return Problem{ProblemKind::kBadReplica,
+                   "the file here has other records than were sealed, and no other one is whole",
+                   "Stop this node, move the file out of its directory, and start the node again. It then takes the "
+                   "batches of the other replicas."};
+  }
   if (!facts.mending->missing) {
     return Problem{
         ProblemKind::kBadReplica, "the replica here is damaged, and no other one is whole",

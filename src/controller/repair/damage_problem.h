@@ -1,8 +1,8 @@
-// What a damaged replica means for clients, and what an operator can do. Pure.
+// What a damaged replica means for clients, and what an operator can do: the texts for health and for the log.
 #pragma once
 
 #include <optional>
-#include <string>
+#include <string_view>
 
 #include "base/problems.h"
 #include "metadata/state/partitions/segments.h"
@@ -18,12 +18,14 @@ struct DamageFacts {
   replication::OtherHolders others = replication::OtherHolders::kUnknown;
   std::optional<Offset> from;                   ///< where the damage begins; empty if it was found before the restart
   std::optional<replication::Mending> mending;  ///< empty until it has ended
+  bool has_other_content = false;               ///< its batches are intact, but not those that were sealed
   bool is_compact_only = false;                 ///< by the topic's cleanup.policy
   bool is_confirmed = false;                    ///< no other node can be expected to bring the missing records
 };
 
-/// "offsets 3 to 7 cannot be read, …". REQUIRES: some are missing.
-std::string missing_offsets_text(const replication::Mending& mending, bool held_beside);
+void log_damage(std::string_view partition, SegmentId segment, const Error& error, bool held_beside);
+/// Logs the offsets that no replica has, if the mending has found any.
+void log_missing(std::string_view partition, const replication::HolderCheck& check, const replication::Mending& mended);
 
 /// The returned problem does not name the partition; the caller adds it. Nothing if the damage affects no record.
 std::optional<Problem> problem_of_damage(const DamageFacts& facts);

@@ -1,7 +1,6 @@
 // What the scrubber does about a damaged replica, and what it reports.
 #include <algorithm>
 #include <iterator>
-#include <string_view>
 #include <utility>
 
 #include "base/code_probe.h"
@@ -19,20 +18,6 @@ namespace {
 constexpr io::Duration kFollowInterval = std::chrono::seconds(1);
 constexpr io::Duration kRecheckDelay = std::chrono::minutes(1);
 constexpr io::Duration kGiveUpRetryDelay = std::chrono::seconds(5);
-
-void log_damage(std::string_view partition, SegmentId segment, const Error& error, bool held_beside) {
-  log::error("topic {} segment {}: the copy here is damaged: {}{}", partition, segment, error.message(),
-             held_beside
-                 ? "; it is repaired from the other nodes. After a restore from a backup this is no fault of the disk"
-                 : "; no other holder is up, and it is kept");
-}
-
-void log_missing(std::string_view partition, const replication::HolderCheck& check,
-                 const replication::Mending& mended) {
-  if (!mended.is_conclusive || !mended.missing) return;
-  log::error("topic {} segment {}: {}", partition, check.segment.key.segment,
-             missing_offsets_text(mended, !check.holders.empty()));
-}
 
 }  // namespace
 
@@ -201,6 +186,7 @@ void Scrubber::report(Problems& problems) const {
                            .others = damage.others,
                            .from = damage.from,
                            .mending = is_mended ? std::optional(damage.mended->result) : std::nullopt,
+                           .has_other_content = damage.has_other_content,
                            .is_compact_only = target.partition->topic->effective.compact_only,
                            .is_confirmed = is_mended && (damage.mended->is_confirmed || view->nodes().size() == 1)});
     if (!problem) continue;
