@@ -40,7 +40,9 @@ Result<std::int64_t> read_first_timestamp(io::File& data_file, const std::string
 }
 
 bool begins_with_another_offset(io::File& data_file, Offset base) {
-  return confirmed_base(data_file, 0).value_or(base) != base;
+  const auto first = extent_at(data_file, 0);
+  // If the batch is the only one, refusing the file hides no other.
+  return first && first->base != base.value() && (confirmed_base(data_file, 0) || data_file.size() == first->bytes);
 }
 
 Result<Offset> read_base(io::Disk& disk, io::File& data_file, const std::string& path) {
