@@ -63,7 +63,7 @@ void add_segments(const Snapshot& state, std::uint64_t count, Snapshot::Topic& p
 Status rewrite(const std::string& directory, const std::string& topic, std::uint64_t count) {
   io::PosixDisk disk;
   metadata::ClusterState before;
-  WALRUS_ASSIGN(const auto gaps, metadata::salvage_stored_state(disk, directory, before));
+  WALRUS_ASSIGN(const auto gaps, metadata::salvage_stored_state(disk, directory, /*witness=*/"", before));
   if (!gaps.empty()) return fail(ErrorCode::kCorrupt, gaps.front());
   WALRUS_ASSIGN(const auto vote, raft::load_vote(disk, directory));
   const metadata::ViewPtr view = before.view();
