@@ -144,8 +144,8 @@ class Walk {
       const auto header = storage::parse_batch_header(piece.batches[fitting].view());
       if (!header || header->end_offset() > later->offset) break;
       gap.position += header->size;
-      if (header->end_offset() == later->offset ? gap.position != later->position : gap.position >= later->position)
-        break;
+      const bool is_last = header->end_offset() == later->offset;
+      if (is_last ? gap.position != later->position : gap.position >= later->position) break;
       piece.end = header->end_offset();
     }
     piece.batches.resize(fitting);
