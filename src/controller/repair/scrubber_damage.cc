@@ -93,9 +93,8 @@ io::Flow<> Scrubber::replace_or_mend(Target target) {
     }
   }
   const auto earlier = damaged_.contains(key) ? damaged_[key].mended : std::nullopt;
-  if (!earlier || earlier->result.missing_count != mended.missing_count) {
-    log_missing(target.partition->name, check, mended);
-  }
+  const bool is_logged = earlier && earlier->result.missing_count == mended.missing_count;
+  if (!is_logged) log_missing(target.partition->name, check, mended);
   if (damaged_.contains(key)) note_mending(damaged_[key], mended, began_in);
   // A second check may have given the replica up meanwhile, and repair may have made a new one.
   const bool is_the_same = damaged_.contains(key) || damaged_.size() >= kMaxSuspects;
