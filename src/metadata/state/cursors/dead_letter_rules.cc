@@ -16,6 +16,10 @@ Access::Client client_of(const Principal& principal) {
       .user = principal.user, .address = principal.address, .subject = principal.subject, .groups = principal.groups};
 }
 
+bool was_deleted(const View& view, const Principal& principal) {
+  return view.access() && principal.by_password && !view.access()->users.contains(principal.user);
+}
+
 /// The user has more groups than are stored, and a group that is not stored may have any ACL.
 bool lacks_stored_groups(const Principal& principal) {
   return principal.groups.size() == Principal::kMaxGroups && has_unknown_groups(principal.groups);
@@ -53,7 +57,7 @@ std::string_view exposed_to(const View& view, std::string_view topic, const Queu
 bool principal_may(const View& view, const Principal& principal, Operation operation, std::string_view topic) {
   const AccessPtr& access = view.access();
   if (!access) return true;
-  if (principal.by_password && !access->users.contains(principal.user)) return false;
+  if (was_deleted(view, principal)) return false;
   const PartitionPtr partition = view.find_partition(topic);
   return access->allows(client_of(principal), operation, Resource::kTopic, partition ? partition->topic->name : topic);
 }
@@ -77,7 +81,7 @@ Status check_dead_letters(const View& view, std::string_view topic, const QueueS
             "the dead-letter topic again as another user",
             user.user, operation, name, note_on_groups(user)));
   };
-  if (view.access() && user.by_password && !view.access()->users.contains(user.user)) {
+  if (was_deleted(view, user)) {
     return fail(ErrorCode::kNotAllowed,
                 fmt::format("user {}, who has set the dead-letter topic, was deleted: set it again as another user",
                             user.user));
