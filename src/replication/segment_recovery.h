@@ -76,8 +76,8 @@ class SegmentRecovery {
   io::Flow<> await_responses(const std::vector<NodeId>& nodes);
   /// After `no_space` has ended a copy: the end of this node's replica, or that error if the segment cannot end there.
   io::Flow<Result<Offset>> end_without_copy(Error no_space);
-  /// Asks one replica until its response counts.
   bool is_damaged_from_start();
+  /// Asks one replica until its response counts.
   io::Flow<> fence(NodeId node);
   void send_fence(NodeId node, FenceDone done);
   /// Copies the records that this node lacks below the end.

@@ -13,7 +13,8 @@ namespace walrus::storage {
 /// The timestamp of the first record. kCorrupt unless the file begins with a batch at `base`.
 Result<std::int64_t> read_first_timestamp(io::File& data_file, const std::string& path, Offset base);
 
-/// Whether the file begins with a batch at another offset than `base`, which the second batch confirms.
+/// Whether the file begins with a batch at another offset than `base`, and the second batch confirms that offset
+/// or there is none.
 bool begins_with_another_offset(io::File& data_file, Offset base);
 
 /// The base of the segment file at `path`, for tools that lack the metadata. No CRC covers the offset of a batch. So
