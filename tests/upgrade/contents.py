@@ -1,5 +1,6 @@
 """For each format of released data: what is written into a cluster, and how a later version finds all of that."""
 
+import itertools
 import json
 import pathlib
 import signal
@@ -19,6 +20,8 @@ from transactional import Transactional
 RECORDS = 1250  # each is committed, so that Raft takes a snapshot
 BUCKET = "/proc/self/cwd/bucket"  # the metadata has this path, which must be the same wherever an archive is unpacked
 LARGE = b"x" * 600_000  # a batch that bypasses the write-ahead log
+RETENTION_BYTES = 50_000_000_000  # a default of the nodes that write format 6, and not of those that read it
+FROM_TOPIC, FROM_CREATION = 1, 4  # Kafka's sources of a config
 
 
 def connect(node):
@@ -84,6 +87,12 @@ def check_format_2(nodes, folder):
     client.ask("REVOKE shop")
     for topic in "jobs#1", "parts":
         client.ask(f"DELETE {topic}")
+
+
+def produce_to_leader(nodes, topic, records):
+    """Returns the offset."""
+    answers = (KafkaPort(node).produce(topic, records) for node in itertools.cycle(nodes))
+    return until(lambda: (answer := next(answers))[0] == 0 and answer, f"a write to {topic}")[1]
 
 
 def consumed(node, topic):
@@ -230,3 +239,43 @@ def check_format_5(nodes):
     assert [each["topics"] for each in json.loads(client.ask("MIRRORS promotions=1"))["promotions"]] == [["moved"]]
     for topic in "packed", "moved":
         client.ask(f"DELETE {topic}")
+
+
+def fill_format_6(nodes, folder):
+    """What metadata levels 11 to 15 store: a producer that only its snapshots know, and the sources of a topic's settings."""
+    client, kafka = Client(nodes), KafkaPort(nodes[0])
+    client.ask("REGISTER quiet segment_entries=1 retention.ms=5000000000000")
+    (folder / "quiet").write_bytes(batch([b"1"], kafka.call(InitProducerId(None, 1000)).id))
+    assert produce_to_leader(nodes, "quiet", (folder / "quiet").read_bytes()) == 0
+    client.ask("PUT quiet 2")
+    until(lambda: client.ask("TRIM quiet 1") == b"1", "the producer's batch is deleted")
+    until(lambda: list(folder.glob("node_*/topics/*/producers.?")), "a producer snapshot")
+    client.ask("CHECKPOINT only_writer=1")
+
+
+def check_format_6(nodes, folder):
+    client = Client(nodes)
+    assert produce_to_leader(nodes, "quiet", (folder / "quiet").read_bytes()) == 0, "a retry of the deleted batch is known"
+    assert client.values("quiet", 1) == [2]
+    described, = connect(nodes[0]).ask("DescribeConfigs", 4, {"Resources": [{"ResourceType": 2, "ResourceName": "quiet"}]})["Results"]
+    configs = {config["Name"]: (config["Value"], config["ConfigSource"]) for config in described["Configs"]}
+    assert configs["retention.ms"] == ("5000000000000", FROM_TOPIC), configs
+    assert configs["retention.bytes"] == (str(RETENTION_BYTES), FROM_CREATION), configs
+    client.ask("DELETE quiet")
+
+
+def leave_deletion_waiting(nodes):
+    """Returns the producer for whose open transaction the deletion waits."""
+    client = Client(nodes)
+    client.ask("REGISTER doomed")
+    writer = Transactional(nodes[0], "late", "doomed")
+    writer.begin("open")
+    client.once("DELETE doomed")
+    assert [each["topic"] for each in json.loads(client.ask("TOPICS"))["topics"] if each.get("being_deleted")] == ["doomed"]
+    return writer
+
+
+def check_waiting_deletion(nodes):
+    client = Client(nodes)
+    Transactional(nodes[0], "late", "once")  # aborts the transaction, unless it has timed out
+    until(lambda: b"doomed" not in client.ask("TOPICS"), "the deletion follows the end of the transaction")
