@@ -254,6 +254,17 @@ TEST_P(OneNode, AFileThatTheScrubHasFoundToBeAnotherTopicsIsNotServed) {
   EXPECT_THAT(request("FETCH a 0"), HasSubstr("other records than were sealed"));
 }
 
+TEST_P(OneNode, AFileThatIsPutBackWhileTheNodeRunsIsServedOnceTheScrubHasReadIt) {
+  const std::string path = file(0);
+  const std::string intact = cluster_.disk(kOnly).read_file(path).value();
+  cluster_.disk(kOnly).flip_bits(path, 10'000);
+  ASSERT_THAT(unread("a"), HasSubstr("ERR"));
+  ASSERT_TRUE(cluster_.disk(kOnly).replace_file(path, intact));
+  scrub(kOnly);
+  expect_well();
+  EXPECT_EQ(unread("a"), "");
+}
+
 TEST_P(OneNode, ARestartDoesNotForgetDamage) {
   const std::string damaged = file(0);
   cluster_.disk(kOnly).flip_bits(damaged, 10'000);

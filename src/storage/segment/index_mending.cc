@@ -24,6 +24,8 @@ Status IndexMending::mend_unfinished() {
 
 Result<std::string> IndexMending::mend_complete(const SegmentIndex& rebuilt) {
   SegmentContext& context = *segment_.context_;
+  // `rebuilt` is of the file that has the name now. An open handle may be of a file that an operator has replaced.
+  context.files.forget(segment_.data_path_);
   const auto bytes = read_from_disk();
   std::string damage;
   if (bytes) {
