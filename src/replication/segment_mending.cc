@@ -1,9 +1,9 @@
 #include "replication/segment_mending.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
+#include "replication/mending_sources.h"
 #include "storage/record_batch.h"
 
 namespace walrus::replication {
@@ -67,6 +67,10 @@ class Walk {
       : check_(check), segment_(check.segment), store_(store), wanted_from_(wanted_from), sources_(sources) {}
 
   io::Flow<Mending> run() {
+    SegmentSource own;
+    if (sources_ == Sources::kOwnAndHolders) own = [this](Offset offset) { return read_own(offset, 1); };
+    chosen_ = co_await choose_mending_sources(check_, std::move(own));
+    result_.replicas_differ = chosen_.replicas_differ;
     result_.is_conclusive = true;
     for (OffsetPosition at{segment_.base, 0}; at.offset < segment_.end && result_.is_conclusive;) {
       co_await io::delay(check_.loop, io::Duration(0));
@@ -85,41 +89,33 @@ class Walk {
  private:
   /// Batches from the one that has `offset` on. Nothing if no replica has that batch.
   io::Flow<std::optional<Piece>> read(Offset offset, std::size_t max_bytes) {
-    storage::Segment* const own = sources_ == Sources::kOwnAndHolders ? store_.find(segment_.key) : nullptr;
-    const Offset end = own == nullptr || own->damaged() ? segment_.end : std::min(segment_.end, own->durable_end());
-    if (own != nullptr && offset < end) {
-      const auto batches = co_await io::completion<Result<storage::Batches>>([&](auto done) {
-        own->read_for({.disk_class = io::DiskClass::kRepair, .uncached = true}, offset, end, max_bytes,
-                      std::move(done));
-      });
-      if (auto piece = accept(batches, offset)) co_return piece;
+    if (sources_ == Sources::kOwnAndHolders) {
+      if (auto piece = accept(co_await read_own(offset, max_bytes), offset)) co_return piece;
     }
     co_return co_await read_from_holders(offset, max_bytes);
   }
 
+  /// No batches if the replica here ends before `offset`.
+  io::Flow<Result<storage::Batches>> read_own(Offset offset, std::size_t max_bytes) {
+    storage::Segment* const own = store_.find(segment_.key);
+    const Offset end = own == nullptr || own->damaged() ? segment_.end : std::min(segment_.end, own->durable_end());
+    if (own == nullptr || offset >= end) co_return storage::Batches();
+    co_return co_await io::completion<Result<storage::Batches>>([&](auto done) {
+      own->read_for({.disk_class = io::DiskClass::kRepair, .uncached = true}, offset, end, max_bytes, std::move(done));
+    });
+  }
+
   io::Flow<std::optional<Piece>> read_from_holders(Offset offset, std::size_t max_bytes) {
-    for (const NodeId holder : check_.holders) {
+    for (const NodeId holder : chosen_.holders) {
       const auto batches = co_await fetch_from_holder(check_.transport, holder, segment_.key, offset, check_.version,
                                                       {.max_bytes = max_bytes});
       auto piece = accept(batches, offset);
-      if (!piece || co_await has_other_content(holder)) continue;
+      if (!piece) continue;
       piece->is_from_holder = true;
       co_return piece;
     }
+    result_.is_conclusive &= chosen_.have_all_responded;
     co_return std::nullopt;
-  }
-
-  /// As after somebody has put back the wrong file.
-  io::Flow<bool> has_other_content(NodeId holder) {
-    if (!other_content_.contains(holder)) {
-      const Status whole = co_await check_holder(check_, holder);
-      if (!whole && !storage::is_fault_of_file(whole.error())) {
-        result_.is_conclusive = false;
-        co_return true;
-      }
-      other_content_[holder] = !whole && whole.error().detail == kOtherContent;
-    }
-    co_return other_content_[holder];
   }
 
   /// As Segment::find_past_damage(), in the replica here.
@@ -132,8 +128,7 @@ class Walk {
     co_return found.value_or(std::nullopt);
   }
 
-  /// Drops the holder's batches that would overwrite intact ones. A wrong file that is also damaged has no hash that
-  /// would give it away.
+  /// Drops the holder's batches that would overwrite intact ones: samples cannot give every wrong file away.
   io::Flow<> fit_into_gap(Piece& piece, OffsetPosition gap) {
     if (sources_ == Sources::kHoldersOnly) co_return;
     const auto later = co_await find_past_gap(gap.offset);
@@ -254,7 +249,7 @@ class Walk {
   storage::ShardStore& store_;
   const Offset wanted_from_;
   const Sources sources_;
-  std::map<NodeId, bool> other_content_;  // of the holders that were checked
+  MendingSources chosen_;
   std::uint64_t probes_left_ = kProbesOfAWalk;
   Mending result_;
 };
@@ -268,17 +263,19 @@ io::Flow<Mending> mend_from_holders(HolderCheck check, storage::ShardStore& stor
   if (mended.has_written && ends_early(check, own) && !own->examine_again()) mended.is_conclusive = false;
   if (!mended.is_conclusive || mended.lacks_batches) co_return mended;
   SegmentVerifier verifier(check.loop, store, io::DiskClass::kRepair, check.segment);
-  mended.is_whole = (co_await verifier.verify_stored()).has_value();
-  mended.lacks_batches = !mended.is_whole && verifier.verified_end() >= wanted_from;
-  // Each batch is intact, but they are not those that were sealed.
-  if (mended.lacks_batches && verifier.verified_end() == check.segment.end && check.holders.empty()) {
-    mended.missing = {std::max(check.segment.base, wanted_from), check.segment.end};
+  const Status verified = co_await verifier.verify_stored();
+  if (!verified && is_other_content(verified.error())) {
+    Walk of_holders(check, store, wanted_from, Walk::Sources::kHoldersOnly);
+    mended = co_await of_holders.run();
   }
+  mended.is_whole = verified.has_value();
+  mended.lacks_batches = !mended.is_whole && verifier.verified_end() >= wanted_from;
   co_return mended;
 }
 
 io::Flow<bool> has_more_than_holders(HolderCheck check, storage::ShardStore& store, Mending mended) {
-  if (!mended.is_conclusive || mendable_replica(store, check.segment) == nullptr) co_return false;
+  if (!mended.is_conclusive || mended.replicas_differ) co_return false;
+  if (mendable_replica(store, check.segment) == nullptr) co_return false;
   Walk walk(check, store, {}, Walk::Sources::kHoldersOnly);
   const Mending of_holders = co_await walk.run();
   co_return of_holders.is_conclusive&& of_holders.missing_count > mended.missing_count;

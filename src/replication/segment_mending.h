@@ -26,6 +26,7 @@ struct Mending {
   bool is_whole = false;                   ///< the replica here is intact now
   bool has_written = false;                ///< some batches were replaced
   bool is_conclusive = false;              ///< every holder has responded, and the disk here could be read
+  bool replicas_differ = false;            ///< as in MendingSources; `missing` may then name records that a replica has
   bool lacks_batches = false;              ///< the replica here still does
   std::optional<MissingOffsets> missing;   ///< the first offsets that neither this replica nor a holder has
   std::vector<MissingOffsets> later = {};  ///< the first few gaps after that one
@@ -33,7 +34,8 @@ struct Mending {
 };
 
 /// Overwrites each damaged batch of the replica in `store` with that of a holder, and notes the batches that none has.
-/// A replica with other content is only read, and so is one that is too short, unless this node is a listed holder.
+/// A replica that is too short is only read, unless this node is a listed holder. One with other content stays as it
+/// is, and counts as having no batch.
 io::Flow<Mending> mend_from_holders(HolderCheck check, storage::ShardStore& store, Offset wanted_from = {});
 
 /// Whether the replica in `store` should take the place of a holder: after `mended`, it lacks fewer records than all

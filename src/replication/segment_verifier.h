@@ -26,7 +26,9 @@ struct SealedSegment {
 };
 
 /// The detail of the error for a replica whose batches are all intact, but not those that were sealed.
-inline constexpr const char* kOtherContent = "the content differs from the sealed one";
+inline constexpr const char* kOtherContent = "the file here has other records than were sealed";
+/// Also true for a holder's refusal to read such a replica.
+inline bool is_other_content(const Error& error) { return error.detail.ends_with(kOtherContent); }
 
 class SegmentVerifier {
  public:

@@ -10,6 +10,7 @@
 #include "io/message.h"
 #include "peer.pb.h"
 #include "replication/batch_body.h"
+#include "replication/segment_verifier.h"
 #include "sealed/segment_sources.h"
 #include "storage/record_search.h"
 #include "storage/transaction_batch.h"
@@ -152,9 +153,8 @@ Result<storage::Segment*> SealedReader::open_local(PartitionId partition, const 
     return fail(ErrorCode::kUnavailable, "the segment was cleaned or trimmed meanwhile");
   }
   if (differs_(key)) {
-    return fail(ErrorCode::kCorrupt,
-                fmt::format("topic {} segment {}: the file here has other records than were sealed",
-                            now ? now->name : "(deleted)", segment.id));
+    return fail(ErrorCode::kCorrupt, fmt::format("topic {} segment {}: {}", now ? now->name : "(deleted)", segment.id,
+                                                 replication::kOtherContent));
   }
   WALRUS_ASSIGN(storage::Segment * opened, store_.open_segment(key, segment.base));
   if (opened->end() >= segment.end) return opened;

@@ -26,6 +26,18 @@ class StoppedNodes : public DamageStory<3> {
     for (int i = 0; i < 50; ++i) EXPECT_EQ(put("b", 3'000), "OK");
     return file_of({partition("b")->id, SegmentId(0)});
   }
+  void put_back(NodeId id, const std::string& path, const std::string& wrong) {
+    ASSERT_TRUE(cluster_.disk(id).replace_file(path, cluster_.disk(id).read_file(wrong).value()));
+  }
+  void move_out(NodeId id) {
+    stop_cleanly(id);
+    ASSERT_TRUE(cluster_.disk(id).remove(file(0)));
+    restart(id);
+    ASSERT_TRUE(soon([&] { return cluster_.node(id)->ready(); }));
+  }
+  void expect_told(const std::string& text) {
+    EXPECT_TRUE(soon([&] { return (told() + advice()).contains(text); }, std::chrono::seconds(150))) << told();
+  }
   void remove_index(NodeId id, const std::string& path) {
     ASSERT_TRUE(cluster_.disk(id).remove(path.substr(0, path.rfind('.')) + ".idx"));
   }
@@ -84,9 +96,57 @@ TEST_P(StoppedNodes, TakeNoBatchOfAWrongFile) {
   const std::string wrong = file_of_another_topic();
   damage_while_stopped([&](NodeId id, const std::string& path) {
     if (id != NodeId(2)) return cluster_.disk(id).flip_bits(path, 10'000 * id.value());
-    ASSERT_TRUE(cluster_.disk(id).replace_file(path, cluster_.disk(id).read_file(wrong).value()));
+    put_back(id, path, wrong);
   });
   expect_mended();
+}
+
+TEST_P(StoppedNodes, TakeNoBatchOfAWrongFileThatIsDamagedToo) {
+  const std::string wrong = file_of_another_topic();
+  damage_while_stopped([&](NodeId id, const std::string& path) {
+    if (id == NodeId(1)) put_back(id, path, wrong);
+    cluster_.disk(id).flip_bits(path, 10'000 * id.value());
+  });
+  expect_mended();
+}
+
+TEST_P(StoppedNodes, KeepReplicasThatDifferApartUntilTheWrongOneIsMovedOut) {
+  const std::string wrong = file_of_another_topic();
+  std::string right;
+  damage_while_stopped([&](NodeId id, const std::string& path) {
+    if (id == NodeId(1)) put_back(id, path, wrong);
+    cluster_.disk(id).flip_bits(path, id == NodeId(1) ? 50'000 : 10'000);
+    if (id == NodeId(2)) right = cluster_.disk(id).read_file(path).value();
+  });
+  expect_told("one of them is a wrong file");
+  cluster_.world().run_for(std::chrono::seconds(130));
+  EXPECT_THAT(advice(), testing::Not(testing::HasSubstr("--before")));
+  EXPECT_TRUE(cluster_.disk(NodeId(2)).read_file(file(0)).value() == right);
+  move_out(NodeId(1));
+  expect_told("--before 4`");
+  trim_exactly("a", 4);
+  expect_well();
+  EXPECT_EQ(unread("a", 4), "");
+}
+
+TEST_P(StoppedNodes, NameAWrongFileBesideReplicasThatLackABatch) {
+  const std::string wrong = file_of_another_topic();
+  damage_while_stopped([&](NodeId id, const std::string& path) {
+    if (id != NodeId(1)) return cluster_.disk(id).flip_bits(path, 10'000);
+    put_back(id, path, wrong);
+  });
+  expect_told("--before 4`");
+  trim_exactly("a", 4);
+  expect_told(".log has other records than were sealed");
+  move_out(NodeId(1));
+  expect_well();
+  EXPECT_EQ(unread("a", 4), "");
+}
+
+TEST_P(StoppedNodes, SayThatNothingCanBeReadIfAllHaveTheWrongFile) {
+  const std::string wrong = file_of_another_topic();
+  damage_while_stopped([&](NodeId id, const std::string& path) { put_back(id, path, wrong); });
+  expect_told("offsets 0 to 39 cannot be read");
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, StoppedNodes, testing::Values(1, 2, 3));

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/log.h"
+#include "storage/layout.h"
 
 namespace walrus::controller {
 namespace {
@@ -52,7 +53,7 @@ std::string advice_for_missing(const DamageFacts& facts, Offset next_intact) {
       "with `walrus-cli group reset <group> --topic <topic> --partition <n> --to {0}`{1}. When the records before them "
       "are no longer needed, `walrus-cli topic trim <topic> --partition <n> --before {0}` deletes all up to there.{2}",
       next_intact, facts.mending && !facts.mending->later.empty() ? ", and likewise past each later gap" : "",
-      facts.is_compact_only
+      facts.partition.topic->effective.compact_only
           ? " That needs cleanup.policy=compact,delete for the moment, and loses the keys that have no later record."
           : "");
 }
@@ -61,6 +62,26 @@ std::string missing_offsets_text(const replication::Mending& mending, bool held_
   const auto [begin, end] = mending.missing.value_or(replication::MissingOffsets());
   return fmt::format("offsets {} to {} cannot be read, because of damage in {} that is up{}", begin, end.value() - 1,
                      held_beside ? "every replica" : "the only replica", later_gaps_text(mending));
+}
+
+std::string path_of_file(const DamageFacts& facts) {
+  return storage::layout::segment_log(fmt::format("node_{}", facts.self), {facts.partition.id, facts.segment.id});
+}
+
+Problem problem_of_wrong_file(const DamageFacts& facts) {
+  return {ProblemKind::kBadReplica,
+          fmt::format("{} has other records than were sealed, and no other replica is whole", path_of_file(facts)),
+          "Stop this node, move the file out of its directory, and start the node again. It then takes the batches of "
+          "the other replicas. Keep the file until `status` is well."};
+}
+
+Problem problem_of_differing_replicas(const DamageFacts& facts) {
+  return {ProblemKind::kUnreadable,
+          fmt::format("{} and its other replicas are all damaged, and have different records, so one of them is a "
+                      "wrong file, which readers may get",
+                      path_of_file(facts)),
+          "Look at that file on each node, with `walrus-cli export <file>`. Stop each node whose file has records that "
+          "belong elsewhere, move the file out of its directory, and start the node again."};
 }
 
 }  // namespace
@@ -74,7 +95,7 @@ void log_damage(std::string_view partition, SegmentId segment, const Error& erro
 
 void log_missing(std::string_view partition, const replication::HolderCheck& check,
                  const replication::Mending& mended) {
-  if (!mended.is_conclusive || !mended.missing) return;
+  if (!mended.is_conclusive || mended.replicas_differ || !mended.missing) return;
   log::error("topic {} segment {}: {}", partition, check.segment.key.segment,
              missing_offsets_text(mended, !check.holders.empty()));
 }
@@ -96,12 +117,10 @@ std::optional<Problem> problem_of_damage(const DamageFacts& facts) {
                               : "a replica was found damaged before the restart, and is being read again",
                    "Ask again in a moment."};
   }
+  if (facts.mending->replicas_differ && !facts.has_other_content) return problem_of_differing_replicas(facts);
   if (!facts.mending->lacks_batches) return std::nullopt;  // the partition was trimmed past the damage
-  if (!facts.mending->missing && facts.has_other_content) {
-    return Problem{ProblemKind::kBadReplica,
-                   "the file here has other records than were sealed, and no other one is whole",
-                   "Stop this node, move the file out of its directory, and start the node again. It then takes the "
-                   "batches of the other replicas."};
+  if (facts.has_other_content && (!facts.mending->missing || facts.mending->replicas_differ)) {
+    return problem_of_wrong_file(facts);
   }
   if (!facts.mending->missing) {
     return Problem{

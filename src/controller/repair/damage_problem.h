@@ -6,11 +6,13 @@
 
 #include "base/problems.h"
 #include "metadata/state/partitions/segments.h"
+#include "metadata/state/view.h"
 #include "replication/segment_mending.h"
 
 namespace walrus::controller {
 
 struct DamageFacts {
+  const metadata::PartitionInfo& partition;
   const metadata::SegmentInfo& segment;
   NodeId self;
   bool held_beside = false;       ///< another holder is up
@@ -19,7 +21,6 @@ struct DamageFacts {
   std::optional<Offset> from;                   ///< where the damage begins; empty if it was found before the restart
   std::optional<replication::Mending> mending;  ///< empty until it has ended
   bool has_other_content = false;               ///< its batches are intact, but not those that were sealed
-  bool is_compact_only = false;                 ///< by the topic's cleanup.policy
   bool is_confirmed = false;                    ///< no other node can be expected to bring the missing records
 };
 

@@ -57,7 +57,7 @@ io::Flow<> Scrubber::on_damage(Target target, Error error, Offset from) {
   if (known != damaged_.end() || damaged_.size() < kMaxSuspects) {
     Damage& damage = damaged_[key];
     damage.from = from;
-    damage.has_other_content = now.sealed && error.detail == replication::kOtherContent;
+    damage.has_other_content = now.sealed && replication::is_other_content(error);
     damage.checked_in = now;
     damage.next_check = shard_.loop.now() + kRecheckDelay;
   }
@@ -179,7 +179,8 @@ void Scrubber::report(Problems& problems) const {
     const Circumstances now = circumstances_of(target);
     const bool is_mended = damage.mended && damage.mended->began_in == now;
     auto problem =
-        problem_of_damage({.segment = *target.segment,
+        problem_of_damage({.partition = *target.partition,
+                           .segment = *target.segment,
                            .self = options_.self,
                            .held_beside = now.other_holders > 0,
                            .any_node_is_down = now.any_node_is_down,
@@ -187,7 +188,6 @@ void Scrubber::report(Problems& problems) const {
                            .from = damage.from,
                            .mending = is_mended ? std::optional(damage.mended->result) : std::nullopt,
                            .has_other_content = damage.has_other_content,
-                           .is_compact_only = target.partition->topic->effective.compact_only,
                            .is_confirmed = is_mended && (damage.mended->is_confirmed || view->nodes().size() == 1)});
     if (!problem) continue;
     if (!target.segment->sealed() && target.segment->replicas.size() == 1 && shard_.store.find(key) == nullptr) {
