@@ -138,21 +138,21 @@ io::Flow<> TopicLog::trim_before(Offset before, io::Done done) {
                                    .logged_end = open.logged_end(),
                                    .appending = !delayed_.empty()},
                                   before);
-  done(can_move_start(plan.last) ? co_await execute(plan) : Status());
+  if (!can_move_start(plan.last)) co_return done({});
+  done(co_await execute(plan));
 }
 
 io::Flow<Status> TopicLog::execute(TrimPlan plan) {
-  using Between = TrimPlan::Between;
   // The safe part goes first: it may free the space that the WAL waits for.
   if (can_move_start(plan.first)) {
     if (const Status moved = co_await move_start(plan.first); !moved) co_return moved;
   }
-  if (plan.between == Between::kNothing) co_return Status();
-  const Status safe = plan.between == Between::kRoll ? co_await roll() : co_await sync_wal();
-  if (!safe) co_return safe;
+  if (plan.between == TrimPlan::Between::kNothing) co_return Status();
+  io::Flow<Status> between = plan.between == TrimPlan::Between::kRoll ? roll() : sync_wal();
+  if (const Status safe = co_await std::move(between); !safe) co_return safe;
   // Records may have been lost meanwhile.
   const Segment& open = last_segment();
-  const Offset end = plan.between == Between::kRoll ? open.base : open.stored->logged_end();
+  const Offset end = plan.between == TrimPlan::Between::kRoll ? open.base : open.stored->logged_end();
   co_return co_await move_start(std::max(start_, std::min(plan.last, end)));
 }
 
