@@ -5,8 +5,10 @@ add_library(walrus_options INTERFACE)
 target_include_directories(walrus_options INTERFACE ${PROJECT_SOURCE_DIR}/src)
 target_compile_features(walrus_options INTERFACE cxx_std_23)
 target_compile_definitions(walrus_options INTERFACE BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION)
-target_compile_options(walrus_options INTERFACE -Wall -Wextra -Wno-missing-field-initializers -Wnon-virtual-dtor
-  -Woverloaded-virtual -Wimplicit-fallthrough -Wzero-as-null-pointer-constant -fno-omit-frame-pointer
+# GCC gives two of these warnings without cause: for a protected destructor in a class with a friend, and for each coroutine.
+set(is_clang $<CXX_COMPILER_ID:Clang>)
+target_compile_options(walrus_options INTERFACE -Wall -Wextra -Wno-missing-field-initializers $<${is_clang}:-Wnon-virtual-dtor>
+  -Woverloaded-virtual -Wimplicit-fallthrough $<${is_clang}:-Wzero-as-null-pointer-constant> -fno-omit-frame-pointer
   $<$<BOOL:${WALRUS_WERROR}>:-Werror>)
 # The libraries link into shared objects. Programs get the flag, too, since they share precompiled headers with them.
 target_compile_options(walrus_options INTERFACE -fPIC)

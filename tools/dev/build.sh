@@ -61,7 +61,7 @@ build_configured() {
 
 clean() {
   local folder
-  for folder in "$BUILD_ROOT"/{dev,gcc,release,package,package-arm64,sysroot-arm64,released,released-*,lint,console-lint,mypy,asan,tsan,fuzz,libraft}; do
+  for folder in "$BUILD_ROOT"/{dev,gcc,compilers,release,package,package-arm64,sysroot-arm64,released,released-*,lint,console-lint,mypy,asan,tsan,fuzz,libraft}; do
     [ ! -d "$folder" ] || rm -r "$folder"
   done
   say "removed the builds in $BUILD_ROOT (data in ./data is left alone)"

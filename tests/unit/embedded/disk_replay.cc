@@ -31,7 +31,7 @@ void materialize_file(const io::SimContent& content, const std::filesystem::path
 }
 
 void materialize_below(const io::SimFileTree& tree, const std::string& path, const std::filesystem::path& directory) {
-  for (const std::string& name : tree.list(path).value()) {
+  for (const auto names = tree.list(path); const std::string& name : names.value()) {
     const std::string inner = path + "/" + name;
     if (const auto file = tree.find_file(inner)) {
       materialize_file((*file)->visible(), directory / name);

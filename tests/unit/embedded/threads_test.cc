@@ -125,7 +125,7 @@ TEST_P(ThreadsTest, AReadWhoseSegmentIsTrimmedMeanwhileIsOutOfRange) {
         continue;
       }
       const auto records = topic.read(start, 1);
-      if (!records) ASSERT_EQ(records.error().code, store::ErrorCode::kOutOfRange) << records.error().message();
+      ASSERT_TRUE(records || records.error().code == store::ErrorCode::kOutOfRange) << records.error().message();
     }
   });
 }
