@@ -58,13 +58,28 @@ io::Flow<std::map<NodeId, Samples>> sample_holders(const HolderCheck& check, boo
   co_return of_holders;
 }
 
+/// `known` has the samples of the replica here. Each holder that matches adds its own, which may prove another holder.
+void find_matching(MendingSources& sources, const std::map<NodeId, Samples>& of_holders, Samples known,
+                   Offset wanted_from) {
+  const auto matches = [&](NodeId holder) {
+    return samples_overlap(of_holders.at(holder), known) || known.lower_bound(wanted_from) == known.end();
+  };
+  for (;;) {
+    const auto holder = std::ranges::find_if(sources.unproven, matches);
+    if (holder == sources.unproven.end()) return;
+    known.insert(of_holders.at(*holder).begin(), of_holders.at(*holder).end());
+    sources.matching.push_back(*holder);
+    sources.unproven.erase(holder);
+  }
+}
+
 }  // namespace
 
-io::Flow<MendingSources> choose_mending_sources(const HolderCheck& check, SegmentSource own) {
+io::Flow<MendingSources> choose_mending_sources(const HolderCheck& check, SegmentSource own, Offset wanted_from) {
   MendingSources sources;
   Result<Samples> of_own = Samples();
   if (own && !check.holders.empty()) of_own = co_await take_samples(check.loop, check.segment, std::move(own));
-  if (!of_own) co_return MendingSources{.holders = {}, .have_all_responded = false};
+  if (!of_own) co_return MendingSources{.have_all_responded = false};
   const auto of_holders = co_await sample_holders(check, sources.have_all_responded);
   for (const auto& [holder, samples] : of_holders) {
     const bool differs_from_own = samples_differ(samples, *of_own);
@@ -72,8 +87,9 @@ io::Flow<MendingSources> choose_mending_sources(const HolderCheck& check, Segmen
         std::ranges::any_of(of_holders, [&](const auto& other) { return samples_differ(samples, other.second); });
     sources.replicas_differ |= differs_from_own || differs_from_holder;
     const bool fits = samples_overlap(samples, *of_own) ? !differs_from_own : !differs_from_holder;
-    if (fits) sources.holders.push_back(holder);
+    if (fits) sources.unproven.push_back(holder);
   }
+  find_matching(sources, of_holders, *std::move(of_own), wanted_from);
   co_return sources;
 }
 

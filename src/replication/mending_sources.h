@@ -2,7 +2,8 @@
 // its partition, so the wrong file, put back by an operator, has batches that are intact but belong elsewhere.
 //
 // A file whose batches are all intact is known to be wrong by its hash. A damaged file has no hash, so samples of the
-// replicas are compared. If they differ, nobody knows which one is right, and they take nothing from each other.
+// replicas are compared. If they differ, nobody knows which one is right, and they take nothing from each other. If
+// they have no batch in common, only the hash of all their batches together can tell.
 //
 // Loop thread only.
 #pragma once
@@ -14,12 +15,14 @@
 namespace walrus::replication {
 
 struct MendingSources {
-  std::vector<NodeId> holders;
+  std::vector<NodeId> matching;    ///< holders with the same content as the replica here, or that it may adopt
+  std::vector<NodeId> unproven;    ///< holders that have no batch in common with any of these
   bool have_all_responded = true;  ///< else a holder that was left out may have further batches
   bool replicas_differ = false;    ///< at least one file is wrong, and no hash says which
 };
 
-/// `own` reads one batch of the replica here. It is empty if that replica does not count. `check` outlives the flow.
-io::Flow<MendingSources> choose_mending_sources(const HolderCheck& check, SegmentSource own);
+/// `own` reads one batch of the replica here. It is empty if that replica does not count. A replica without a batch
+/// from `wanted_from` on has nothing to lose, and adopts the content of a holder. `check` outlives the flow.
+io::Flow<MendingSources> choose_mending_sources(const HolderCheck& check, SegmentSource own, Offset wanted_from);
 
 }  // namespace walrus::replication

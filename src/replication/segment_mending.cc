@@ -1,10 +1,12 @@
 #include "replication/segment_mending.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "replication/mending_sources.h"
 #include "storage/record_batch.h"
+#include "storage/segment/content_hash.h"
 
 namespace walrus::replication {
 namespace {
@@ -24,6 +26,7 @@ struct Piece {
   Offset begin;
   Offset end;
   bool is_from_holder = false;
+  bool is_unproven = false;  ///< that holder may have other content
 };
 
 /// Nothing unless `batches` are intact, follow each other, and the first one has `offset`.
@@ -58,63 +61,86 @@ bool ends_early(const HolderCheck& check, const storage::Segment* own) {
   return check.own_bytes && own != nullptr && (own->damaged() || own->end() < check.segment.end);
 }
 
-/// One pass over the segment.
+/// No batches if the replica here ends before `offset`.
+io::Flow<Result<storage::Batches>> read_own(storage::ShardStore& store, SealedSegment segment, Offset offset,
+                                            std::size_t max_bytes) {
+  storage::Segment* const own = store.find(segment.key);
+  const Offset end = own == nullptr || own->damaged() ? segment.end : std::min(segment.end, own->durable_end());
+  if (own == nullptr || offset >= end) co_return storage::Batches();
+  co_return co_await io::completion<Result<storage::Batches>>([&](auto done) {
+    own->read_for({.disk_class = io::DiskClass::kRepair, .uncached = true}, offset, end, max_bytes, std::move(done));
+  });
+}
+
+/// One pass over the segment. It writes no batch of an unproven holder.
 class Walk {
  public:
   enum class Sources { kOwnAndHolders, kHoldersOnly };
 
-  Walk(const HolderCheck& check, storage::ShardStore& store, Offset wanted_from, Sources sources)
-      : check_(check), segment_(check.segment), store_(store), wanted_from_(wanted_from), sources_(sources) {}
+  Walk(const HolderCheck& check, storage::ShardStore& store, Offset wanted_from, Sources sources,
+       MendingSources holders)
+      : check_(check),
+        segment_(check.segment),
+        store_(store),
+        wanted_from_(wanted_from),
+        sources_(sources),
+        holders_(std::move(holders)) {}
 
   io::Flow<Mending> run() {
-    SegmentSource own;
-    if (sources_ == Sources::kOwnAndHolders) own = [this](Offset offset) { return read_own(offset, 1); };
-    chosen_ = co_await choose_mending_sources(check_, std::move(own));
-    result_.replicas_differ = chosen_.replicas_differ;
+    result_.replicas_differ = holders_.replicas_differ;
     result_.is_conclusive = true;
     for (OffsetPosition at{segment_.base, 0}; at.offset < segment_.end && result_.is_conclusive;) {
       co_await io::delay(check_.loop, io::Duration(0));
       auto piece = co_await read(at.offset, limits::kRepairChunkBytes);
       if (piece && piece->is_from_holder) co_await fit_into_gap(*piece, at);
       if (!piece || piece->batches.empty() || piece->begin != at.offset || piece->end > segment_.end) {
+        has_gap_ = true;
         at = co_await pass_gap(at);
         continue;
       }
       keep(*piece, at.position);
+      extend_hash(*piece);
       at = {piece->end, at.position + total_size(piece->batches)};
     }
+    result_.replicas_differ |= is_whole_with_unproven() && !has_sealed_hash();
     co_return result_;
   }
 
+  /// After run(): the hash has shown that the unproven holders have the right batches.
+  bool has_proven_holders() const { return is_whole_with_unproven() && has_sealed_hash(); }
+
  private:
+  bool is_whole_with_unproven() const { return result_.is_conclusive && !has_gap_ && has_read_unproven_; }
+  bool has_sealed_hash() const { return segment_.hash == 0 || hash_ == segment_.hash; }
+
+  void extend_hash(const Piece& piece) {
+    has_read_unproven_ |= piece.is_unproven;
+    for (const SharedBytes& batch : piece.batches) {
+      if (const auto header = storage::parse_batch_header(batch.view())) hash_ = storage::extend_hash(hash_, *header);
+    }
+  }
+
   /// Batches from the one that has `offset` on. Nothing if no replica has that batch.
   io::Flow<std::optional<Piece>> read(Offset offset, std::size_t max_bytes) {
     if (sources_ == Sources::kOwnAndHolders) {
-      if (auto piece = accept(co_await read_own(offset, max_bytes), offset)) co_return piece;
+      if (auto piece = accept(co_await read_own(store_, segment_, offset, max_bytes), offset)) co_return piece;
     }
     co_return co_await read_from_holders(offset, max_bytes);
   }
 
-  /// No batches if the replica here ends before `offset`.
-  io::Flow<Result<storage::Batches>> read_own(Offset offset, std::size_t max_bytes) {
-    storage::Segment* const own = store_.find(segment_.key);
-    const Offset end = own == nullptr || own->damaged() ? segment_.end : std::min(segment_.end, own->durable_end());
-    if (own == nullptr || offset >= end) co_return storage::Batches();
-    co_return co_await io::completion<Result<storage::Batches>>([&](auto done) {
-      own->read_for({.disk_class = io::DiskClass::kRepair, .uncached = true}, offset, end, max_bytes, std::move(done));
-    });
-  }
-
   io::Flow<std::optional<Piece>> read_from_holders(Offset offset, std::size_t max_bytes) {
-    for (const NodeId holder : chosen_.holders) {
-      const auto batches = co_await fetch_from_holder(check_.transport, holder, segment_.key, offset, check_.version,
-                                                      {.max_bytes = max_bytes});
-      auto piece = accept(batches, offset);
-      if (!piece) continue;
-      piece->is_from_holder = true;
-      co_return piece;
+    for (const auto* holders : {&holders_.matching, &holders_.unproven}) {
+      for (const NodeId holder : *holders) {
+        const auto batches = co_await fetch_from_holder(check_.transport, holder, segment_.key, offset, check_.version,
+                                                        {.max_bytes = max_bytes});
+        auto piece = accept(batches, offset);
+        if (!piece) continue;
+        piece->is_from_holder = true;
+        piece->is_unproven = holders == &holders_.unproven;
+        co_return piece;
+      }
     }
-    result_.is_conclusive &= chosen_.have_all_responded;
+    result_.is_conclusive &= holders_.have_all_responded;
     co_return std::nullopt;
   }
 
@@ -156,7 +182,7 @@ class Walk {
     if (!piece.is_from_holder || sources_ == Sources::kHoldersOnly) return;
     storage::Segment* const own = store_.find(segment_.key);
     const bool is_mendable = ends_early(check_, own) || mendable_replica(store_, segment_) != nullptr;
-    const bool is_written = is_mendable && own->overwrite(position, piece.batches);
+    const bool is_written = is_mendable && !piece.is_unproven && own->overwrite(position, piece.batches);
     result_.has_written |= is_written;
     result_.lacks_batches |= !is_written && piece.end > wanted_from_;
   }
@@ -192,6 +218,7 @@ class Walk {
         if (!has_more) break;
         position -= total_size(piece->batches);
         taken.begin = piece->begin;
+        taken.is_unproven |= piece->is_unproven;
         taken.batches.insert(taken.batches.end(), piece->batches.rbegin(), piece->batches.rend());
       }
       std::ranges::reverse(taken.batches);
@@ -249,24 +276,46 @@ class Walk {
   storage::ShardStore& store_;
   const Offset wanted_from_;
   const Sources sources_;
-  MendingSources chosen_;
+  const MendingSources holders_;
+  std::uint64_t hash_ = 0;  // of the batches so far, unless there is a gap
+  bool has_gap_ = false;
+  bool has_read_unproven_ = false;
   std::uint64_t probes_left_ = kProbesOfAWalk;
   Mending result_;
 };
 
+io::Flow<Mending> take_from_holders(const HolderCheck& check, storage::ShardStore& store, Offset wanted_from) {
+  const auto own = [&](Offset offset) { return read_own(store, check.segment, offset, 1); };
+  MendingSources holders = co_await choose_mending_sources(check, own, wanted_from);
+  Walk first(check, store, wanted_from, Walk::Sources::kOwnAndHolders, holders);
+  const Mending of_first = co_await first.run();
+  if (!first.has_proven_holders()) co_return of_first;
+  std::ranges::copy(std::exchange(holders.unproven, {}), std::back_inserter(holders.matching));
+  Walk second(check, store, wanted_from, Walk::Sources::kOwnAndHolders, std::move(holders));
+  Mending of_second = co_await second.run();
+  of_second.has_written |= of_first.has_written;
+  co_return of_second;
+}
+
+/// What the holders have between them, without the replica here.
+io::Flow<Mending> survey_holders(const HolderCheck& check, storage::ShardStore& store, Offset wanted_from) {
+  MendingSources holders = co_await choose_mending_sources(check, {}, wanted_from);
+  Walk walk(check, store, wanted_from, Walk::Sources::kHoldersOnly, std::move(holders));
+  co_return co_await walk.run();
+}
+
 }  // namespace
 
 io::Flow<Mending> mend_from_holders(HolderCheck check, storage::ShardStore& store, Offset wanted_from) {
-  Walk walk(check, store, wanted_from, Walk::Sources::kOwnAndHolders);
-  Mending mended = co_await walk.run();
+  Mending mended = co_await take_from_holders(check, store, wanted_from);
   storage::Segment* const own = store.find(check.segment.key);
   if (mended.has_written && ends_early(check, own) && !own->examine_again()) mended.is_conclusive = false;
   if (!mended.is_conclusive || mended.lacks_batches) co_return mended;
   SegmentVerifier verifier(check.loop, store, io::DiskClass::kRepair, check.segment);
   const Status verified = co_await verifier.verify_stored();
   if (!verified && is_other_content(verified.error())) {
-    Walk of_holders(check, store, wanted_from, Walk::Sources::kHoldersOnly);
-    mended = co_await of_holders.run();
+    mended = co_await survey_holders(check, store, wanted_from);
+    mended.has_other_content = true;
   }
   mended.is_whole = verified.has_value();
   mended.lacks_batches = !mended.is_whole && verifier.verified_end() >= wanted_from;
@@ -276,8 +325,7 @@ io::Flow<Mending> mend_from_holders(HolderCheck check, storage::ShardStore& stor
 io::Flow<bool> has_more_than_holders(HolderCheck check, storage::ShardStore& store, Mending mended) {
   if (!mended.is_conclusive || mended.replicas_differ) co_return false;
   if (mendable_replica(store, check.segment) == nullptr) co_return false;
-  Walk walk(check, store, {}, Walk::Sources::kHoldersOnly);
-  const Mending of_holders = co_await walk.run();
+  const Mending of_holders = co_await survey_holders(check, store, {});
   co_return of_holders.is_conclusive&& of_holders.missing_count > mended.missing_count;
 }
 

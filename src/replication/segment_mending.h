@@ -27,10 +27,12 @@ struct Mending {
   bool has_written = false;                ///< some batches were replaced
   bool is_conclusive = false;              ///< every holder has responded, and the disk here could be read
   bool replicas_differ = false;            ///< as in MendingSources; `missing` may then name records that a replica has
+  bool has_other_content = false;          ///< the batches here are intact, but not those that were sealed
   bool lacks_batches = false;              ///< the replica here still does
   std::optional<MissingOffsets> missing;   ///< the first offsets that neither this replica nor a holder has
   std::vector<MissingOffsets> later = {};  ///< the first few gaps after that one
   std::uint64_t missing_count = 0;         ///< of all such offsets
+  friend bool operator==(const Mending&, const Mending&) = default;
 };
 
 /// Overwrites each damaged batch of the replica in `store` with that of a holder, and notes the batches that none has.

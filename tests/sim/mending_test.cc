@@ -29,6 +29,15 @@ class StoppedNodes : public DamageStory<3> {
   void put_back(NodeId id, const std::string& path, const std::string& wrong) {
     ASSERT_TRUE(cluster_.disk(id).replace_file(path, cluster_.disk(id).read_file(wrong).value()));
   }
+  /// Zeroes the file except for the batches of these offsets. Each record is a batch.
+  void keep_only(NodeId id, const std::string& path, std::uint64_t begin, std::uint64_t end) {
+    std::string bytes = cluster_.disk(id).read_file(path).value();
+    const std::uint64_t batch_bytes = storage::parse_batch_header(bytes)->size;
+    for (std::uint64_t at = 0; at < bytes.size(); ++at) {
+      if (at < begin * batch_bytes || at >= end * batch_bytes) bytes[at] = 0;
+    }
+    ASSERT_TRUE(cluster_.disk(id).replace_file(path, bytes));
+  }
   void move_out(NodeId id) {
     stop_cleanly(id);
     ASSERT_TRUE(cluster_.disk(id).remove(file(0)));
@@ -127,6 +136,36 @@ TEST_P(StoppedNodes, KeepReplicasThatDifferApartUntilTheWrongOneIsMovedOut) {
   trim_exactly("a", 4);
   expect_well();
   EXPECT_EQ(unread("a", 4), "");
+}
+
+TEST_P(StoppedNodes, MendEachOtherWithoutABatchInCommonIfTheHashIsRight) {
+  damage_while_stopped([&](NodeId id, const std::string& path) {
+    keep_only(id, path, id == NodeId(1) ? 20 : 0, id == NodeId(1) ? 40 : 20);
+  });
+  expect_mended();
+}
+
+TEST_P(StoppedNodes, TakeNoBatchOfAWrongFileThatHasJustThoseThatTheyLack) {
+  const std::string wrong = file_of_another_topic();
+  damage_while_stopped([&](NodeId id, const std::string& path) {
+    if (id == NodeId(1)) put_back(id, path, wrong);
+    keep_only(id, path, id == NodeId(1) ? 20 : 0, id == NodeId(1) ? 40 : 20);
+  });
+  expect_told("one of them is a wrong file");
+  move_out(NodeId(1));
+  expect_told("offsets 20 to 39 cannot be read");
+}
+
+TEST_P(StoppedNodes, DoNotMergeWithoutABatchInCommonAndWithoutAHash) {
+  const std::string wrong = file_of_another_topic();
+  std::string right;
+  damage_while_stopped([&](NodeId id, const std::string& path) {
+    if (id == NodeId(1)) put_back(id, path, wrong);
+    keep_only(id, path, id == NodeId(1) ? 20 : 0, id == NodeId(1) ? 30 : 20);
+    if (id == NodeId(2)) right = cluster_.disk(id).read_file(path).value();
+  });
+  expect_told("--before 40`");
+  EXPECT_TRUE(cluster_.disk(NodeId(2)).read_file(file(0)).value() == right);
 }
 
 TEST_P(StoppedNodes, NameAWrongFileBesideReplicasThatLackABatch) {

@@ -64,24 +64,32 @@ std::string missing_offsets_text(const replication::Mending& mending, bool held_
                      held_beside ? "every replica" : "the only replica", later_gaps_text(mending));
 }
 
-std::string path_of_file(const DamageFacts& facts) {
-  return storage::layout::segment_log(fmt::format("node_{}", facts.self), {facts.partition.id, facts.segment.id});
-}
+/// Below the node's directory.
+std::string path_of(storage::SegmentKey key) { return storage::layout::segment_log("", key).substr(1); }
 
-Problem problem_of_wrong_file(const DamageFacts& facts) {
+Problem problem_of_wrong_file(storage::SegmentKey key) {
   return {ProblemKind::kBadReplica,
-          fmt::format("{} has other records than were sealed, and no other replica is whole", path_of_file(facts)),
+          fmt::format("the file {} has other records than were sealed, and no other replica is whole", path_of(key)),
           "Stop this node, move the file out of its directory, and start the node again. It then takes the batches of "
           "the other replicas. Keep the file until `status` is well."};
 }
 
-Problem problem_of_differing_replicas(const DamageFacts& facts) {
+Problem problem_of_differing_replicas(storage::SegmentKey key) {
   return {ProblemKind::kUnreadable,
-          fmt::format("{} and its other replicas are all damaged, and have different records, so one of them is a "
-                      "wrong file, which readers may get",
-                      path_of_file(facts)),
+          fmt::format("the replicas of {} are all damaged, and do not fit together, so one of them is a wrong file, "
+                      "which readers may get",
+                      path_of(key)),
           "Look at that file on each node, with `walrus-cli export <file>`. Stop each node whose file has records that "
           "belong elsewhere, move the file out of its directory, and start the node again."};
+}
+
+/// A wrong file here waits while offsets are missing: only a right file that is put back can bring them.
+std::optional<Problem> problem_of_content(storage::SegmentKey key, const replication::Mending& mending) {
+  if (mending.has_other_content && mending.lacks_batches && (!mending.missing || mending.replicas_differ)) {
+    return problem_of_wrong_file(key);
+  }
+  if (mending.replicas_differ && !mending.is_whole) return problem_of_differing_replicas(key);
+  return std::nullopt;
 }
 
 }  // namespace
@@ -93,11 +101,15 @@ void log_damage(std::string_view partition, SegmentId segment, const Error& erro
                  : "; no other holder is up, and it is kept");
 }
 
-void log_missing(std::string_view partition, const replication::HolderCheck& check,
+void log_mending(std::string_view partition, const replication::HolderCheck& check,
                  const replication::Mending& mended) {
-  if (!mended.is_conclusive || mended.replicas_differ || !mended.missing) return;
-  log::error("topic {} segment {}: {}", partition, check.segment.key.segment,
-             missing_offsets_text(mended, !check.holders.empty()));
+  if (!mended.is_conclusive) return;
+  const storage::SegmentKey key = check.segment.key;
+  if (const auto problem = problem_of_content(key, mended)) {
+    log::error("topic {} segment {}: {}. {}", partition, key.segment, problem->cause, problem->advice);
+  } else if (mended.missing) {
+    log::error("topic {} segment {}: {}", partition, key.segment, missing_offsets_text(mended, !check.holders.empty()));
+  }
 }
 
 std::optional<Problem> problem_of_damage(const DamageFacts& facts) {
@@ -117,11 +129,8 @@ std::optional<Problem> problem_of_damage(const DamageFacts& facts) {
                               : "a replica was found damaged before the restart, and is being read again",
                    "Ask again in a moment."};
   }
-  if (facts.mending->replicas_differ && !facts.has_other_content) return problem_of_differing_replicas(facts);
+  if (auto problem = problem_of_content({facts.partition.id, segment.id}, *facts.mending)) return problem;
   if (!facts.mending->lacks_batches) return std::nullopt;  // the partition was trimmed past the damage
-  if (facts.has_other_content && (!facts.mending->missing || facts.mending->replicas_differ)) {
-    return problem_of_wrong_file(facts);
-  }
   if (!facts.mending->missing) {
     return Problem{
         ProblemKind::kBadReplica, "the replica here is damaged, and no other one is whole",

@@ -20,13 +20,12 @@ struct DamageFacts {
   replication::OtherHolders others = replication::OtherHolders::kUnknown;
   std::optional<Offset> from;                   ///< where the damage begins; empty if it was found before the restart
   std::optional<replication::Mending> mending;  ///< empty until it has ended
-  bool has_other_content = false;               ///< its batches are intact, but not those that were sealed
   bool is_confirmed = false;                    ///< no other node can be expected to bring the missing records
 };
 
 void log_damage(std::string_view partition, SegmentId segment, const Error& error, bool held_beside);
-/// Logs the offsets that no replica has, if the mending has found any.
-void log_missing(std::string_view partition, const replication::HolderCheck& check, const replication::Mending& mended);
+/// Logs a wrong file and the offsets that no replica has, if the mending has found any.
+void log_mending(std::string_view partition, const replication::HolderCheck& check, const replication::Mending& mended);
 
 /// The returned problem does not name the partition; the caller adds it. Nothing if the damage affects no record.
 std::optional<Problem> problem_of_damage(const DamageFacts& facts);

@@ -93,8 +93,8 @@ io::Flow<> Scrubber::replace_or_mend(Target target) {
     }
   }
   const auto earlier = damaged_.contains(key) ? damaged_[key].mended : std::nullopt;
-  const bool is_logged = earlier && earlier->result.missing_count == mended.missing_count;
-  if (!is_logged) log_missing(target.partition->name, check, mended);
+  const bool is_logged = earlier && earlier->result == mended;
+  if (!is_logged) log_mending(target.partition->name, check, mended);
   if (damaged_.contains(key)) note_mending(damaged_[key], mended, began_in);
   // A second check may have given the replica up meanwhile, and repair may have made a new one.
   const bool is_the_same = damaged_.contains(key) || damaged_.size() >= kMaxSuspects;
@@ -187,7 +187,6 @@ void Scrubber::report(Problems& problems) const {
                            .others = damage.others,
                            .from = damage.from,
                            .mending = is_mended ? std::optional(damage.mended->result) : std::nullopt,
-                           .has_other_content = damage.has_other_content,
                            .is_confirmed = is_mended && (damage.mended->is_confirmed || view->nodes().size() == 1)});
     if (!problem) continue;
     if (!target.segment->sealed() && target.segment->replicas.size() == 1 && shard_.store.find(key) == nullptr) {
