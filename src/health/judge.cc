@@ -64,6 +64,15 @@ bool misses_a_failure(const Survey& survey, const ClusterFacts& cluster) {
   });
 }
 
+/// The cluster counts the replicas that its metadata lists, which does not know their damage.
+bool misses_damage(const std::vector<const NodeFacts*>& members, const ClusterFacts& cluster) {
+  const auto is_damage = [](const ReportedProblem& one) {
+    return one.kind == "bad_replica" || one.kind == "unreadable";
+  };
+  return cluster.tolerance && cluster.tolerance->nodes > 0 &&
+         std::ranges::any_of(members, [&](const auto* node) { return std::ranges::any_of(node->problems, is_damage); });
+}
+
 bool is_in_other_cluster(const NodeFacts& node, const NodeFacts& member) {
   return !node.cluster_id.empty() && !member.cluster_id.empty() &&
          std::tie(node.cluster_id, node.test_copy) != std::tie(member.cluster_id, member.test_copy);
@@ -144,9 +153,9 @@ Verdict judge(const Survey& survey) {
   if (versions.size() > 1) {
     findings.push_back({kind("versions_differ"), "The nodes run different versions.", "Finish the upgrade."});
   }
-  Verdict verdict{.tolerance = newest != nullptr && !misses_a_failure(survey, newest->cluster)
-                                   ? newest->cluster.tolerance
-                                   : std::nullopt};
+  const bool knows_tolerance =
+      newest != nullptr && !misses_a_failure(survey, newest->cluster) && !misses_damage(members, newest->cluster);
+  Verdict verdict{.tolerance = knows_tolerance ? newest->cluster.tolerance : std::nullopt};
   for (const Severity severity : {Severity::kCritical, Severity::kError, Severity::kWarning}) {
     std::ranges::copy_if(findings, std::back_inserter(verdict.findings),
                          [severity](const Finding& one) { return one.kind.severity == severity; });

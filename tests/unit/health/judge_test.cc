@@ -166,6 +166,11 @@ TEST(Judge, ToleranceIsUnknownUntilTheClusterHasNoticedASilentNode) {
   EXPECT_TRUE(judge(survey).tolerance);
 }
 
+TEST(Judge, ToleranceIsUnknownWhileAListedReplicaIsDamaged) {
+  const auto damaged = answer_with(R"({"node_id": 2, "problems": [{"kind": "bad_replica", "text": "it is damaged"}]})");
+  EXPECT_FALSE(judge({.answers = {answer_with("{}"), damaged}}).tolerance);
+}
+
 TEST(Judge, OnlyWarningsLeaveAClusterWell) {
   Survey survey{.answers = {answer_with("{}"), answer_with(R"({"version": "9"})")}};
   EXPECT_TRUE(judge(survey).well());
