@@ -58,24 +58,23 @@ io::Flow<std::map<NodeId, Samples>> sample_holders(const HolderCheck& check, boo
   co_return of_holders;
 }
 
-/// `known` has the samples of the replica here. Each holder that matches adds its own, which may prove another holder.
-void find_matching(MendingSources& sources, const std::map<NodeId, Samples>& of_holders, Samples known,
-                   Offset wanted_from) {
-  const auto matches = [&](NodeId holder) {
-    return samples_overlap(of_holders.at(holder), known) || known.lower_bound(wanted_from) == known.end();
-  };
+/// Removes from `candidates` and returns those that share a batch with `known`, or with another of the returned ones.
+std::vector<NodeId> take_overlapping(std::vector<NodeId>& candidates, const std::map<NodeId, Samples>& of_holders,
+                                     Samples known) {
+  std::vector<NodeId> taken;
+  const auto overlaps = [&](NodeId holder) { return samples_overlap(of_holders.at(holder), known); };
   for (;;) {
-    const auto holder = std::ranges::find_if(sources.unproven, matches);
-    if (holder == sources.unproven.end()) return;
+    const auto holder = std::ranges::find_if(candidates, overlaps);
+    if (holder == candidates.end()) return taken;
     known.insert(of_holders.at(*holder).begin(), of_holders.at(*holder).end());
-    sources.matching.push_back(*holder);
-    sources.unproven.erase(holder);
+    taken.push_back(*holder);
+    candidates.erase(holder);
   }
 }
 
 }  // namespace
 
-io::Flow<MendingSources> choose_mending_sources(const HolderCheck& check, SegmentSource own, Offset wanted_from) {
+io::Flow<MendingSources> choose_mending_sources(const HolderCheck& check, SegmentSource own) {
   MendingSources sources;
   Result<Samples> of_own = Samples();
   if (own && !check.holders.empty()) of_own = co_await take_samples(check.loop, check.segment, std::move(own));
@@ -89,7 +88,12 @@ io::Flow<MendingSources> choose_mending_sources(const HolderCheck& check, Segmen
     const bool fits = samples_overlap(samples, *of_own) ? !differs_from_own : !differs_from_holder;
     if (fits) sources.unproven.push_back(holder);
   }
-  find_matching(sources, of_holders, *std::move(of_own), wanted_from);
+  sources.matching = take_overlapping(sources.unproven, of_holders, *of_own);
+  const auto has_batch = [&](NodeId holder) { return !of_holders.at(holder).empty(); };
+  std::vector<NodeId> candidates = sources.unproven;
+  if (const auto first = std::ranges::find_if(candidates, has_batch); first != candidates.end() && of_own->empty()) {
+    sources.adoptable = take_overlapping(candidates, of_holders, of_holders.at(*first));
+  }
   co_return sources;
 }
 

@@ -15,14 +15,15 @@
 namespace walrus::replication {
 
 struct MendingSources {
-  std::vector<NodeId> matching;    ///< holders with the same content as the replica here, or that it may adopt
-  std::vector<NodeId> unproven;    ///< holders that have no batch in common with any of these
+  std::vector<NodeId> matching;  ///< holders with the same content as the replica here
+  std::vector<NodeId> unproven;  ///< holders that have no batch in common with it, nor with those
+  /// If the replica here has no batch at all: some of the unproven holders, which have the same content as each other.
+  std::vector<NodeId> adoptable;
   bool have_all_responded = true;  ///< else a holder that was left out may have further batches
   bool replicas_differ = false;    ///< at least one file is wrong, and no hash says which
 };
 
-/// `own` reads one batch of the replica here. It is empty if that replica does not count. A replica without a batch
-/// from `wanted_from` on has nothing to lose, and adopts the content of a holder. `check` outlives the flow.
-io::Flow<MendingSources> choose_mending_sources(const HolderCheck& check, SegmentSource own, Offset wanted_from);
+/// `own` reads one batch of the replica here. It is empty if that replica does not count. `check` outlives the flow.
+io::Flow<MendingSources> choose_mending_sources(const HolderCheck& check, SegmentSource own);
 
 }  // namespace walrus::replication

@@ -1,7 +1,6 @@
 #include "replication/segment_mending.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "replication/mending_sources.h"
@@ -102,19 +101,24 @@ class Walk {
       extend_hash(*piece);
       at = {piece->end, at.position + total_size(piece->batches)};
     }
-    result_.replicas_differ |= is_whole_with_unproven() && !has_sealed_hash();
+    result_.replicas_differ |= needs_unproven() && !has_gap_ && !has_sealed_hash();
     co_return result_;
   }
 
-  /// After run(): the hash has shown that the unproven holders have the right batches.
-  bool has_proven_holders() const { return is_whole_with_unproven() && has_sealed_hash(); }
+  /// After run(): the unproven holders whose batches may be written all the same.
+  std::vector<NodeId> accepted_holders() const {
+    if (!needs_unproven()) return {};
+    if (!has_gap_ && has_sealed_hash()) return holders_.unproven;
+    if (result_.replicas_differ) return {};
+    // Once the gaps are trimmed, no better proof will come, and readers get these batches anyway.
+    return result_.missing || has_wanted_gap_at_end_ ? holders_.adoptable : holders_.unproven;
+  }
 
  private:
-  bool is_whole_with_unproven() const { return result_.is_conclusive && !has_gap_ && has_read_unproven_; }
+  bool needs_unproven() const { return result_.is_conclusive && has_read_unproven_; }
   bool has_sealed_hash() const { return segment_.hash == 0 || hash_ == segment_.hash; }
 
   void extend_hash(const Piece& piece) {
-    has_read_unproven_ |= piece.is_unproven;
     for (const SharedBytes& batch : piece.batches) {
       if (const auto header = storage::parse_batch_header(batch.view())) hash_ = storage::extend_hash(hash_, *header);
     }
@@ -179,6 +183,7 @@ class Walk {
   }
 
   void keep(const Piece& piece, std::uint64_t position) {
+    has_read_unproven_ |= piece.is_unproven;
     if (!piece.is_from_holder || sources_ == Sources::kHoldersOnly) return;
     storage::Segment* const own = store_.find(segment_.key);
     const bool is_mendable = ends_early(check_, own) || mendable_replica(store_, segment_) != nullptr;
@@ -200,7 +205,8 @@ class Walk {
     const bool is_left_to_holder = (co_await read(before(end.offset), 1)).has_value();
     if (!is_left_to_holder) co_await note_gaps_within({gap.offset, end.offset});
     const Offset taken_from = co_await take_from_behind(gap, end);
-    result_.lacks_batches |= taken_from > wanted_from_;
+    has_wanted_gap_at_end_ = taken_from > wanted_from_;
+    result_.lacks_batches |= has_wanted_gap_at_end_;
     co_return end;
   }
 
@@ -279,6 +285,7 @@ class Walk {
   const MendingSources holders_;
   std::uint64_t hash_ = 0;  // of the batches so far, unless there is a gap
   bool has_gap_ = false;
+  bool has_wanted_gap_at_end_ = false;  // of the file here; it may be left to a holder to name
   bool has_read_unproven_ = false;
   std::uint64_t probes_left_ = kProbesOfAWalk;
   Mending result_;
@@ -286,11 +293,15 @@ class Walk {
 
 io::Flow<Mending> take_from_holders(const HolderCheck& check, storage::ShardStore& store, Offset wanted_from) {
   const auto own = [&](Offset offset) { return read_own(store, check.segment, offset, 1); };
-  MendingSources holders = co_await choose_mending_sources(check, own, wanted_from);
+  MendingSources holders = co_await choose_mending_sources(check, own);
   Walk first(check, store, wanted_from, Walk::Sources::kOwnAndHolders, holders);
   const Mending of_first = co_await first.run();
-  if (!first.has_proven_holders()) co_return of_first;
-  std::ranges::copy(std::exchange(holders.unproven, {}), std::back_inserter(holders.matching));
+  const std::vector<NodeId> accepted = first.accepted_holders();
+  if (accepted.empty()) co_return of_first;
+  for (const NodeId holder : accepted) {
+    std::erase(holders.unproven, holder);
+    holders.matching.push_back(holder);
+  }
   Walk second(check, store, wanted_from, Walk::Sources::kOwnAndHolders, std::move(holders));
   Mending of_second = co_await second.run();
   of_second.has_written |= of_first.has_written;
@@ -299,7 +310,7 @@ io::Flow<Mending> take_from_holders(const HolderCheck& check, storage::ShardStor
 
 /// What the holders have between them, without the replica here.
 io::Flow<Mending> survey_holders(const HolderCheck& check, storage::ShardStore& store, Offset wanted_from) {
-  MendingSources holders = co_await choose_mending_sources(check, {}, wanted_from);
+  MendingSources holders = co_await choose_mending_sources(check, {});
   Walk walk(check, store, wanted_from, Walk::Sources::kHoldersOnly, std::move(holders));
   co_return co_await walk.run();
 }

@@ -156,6 +156,30 @@ TEST_P(StoppedNodes, TakeNoBatchOfAWrongFileThatHasJustThoseThatTheyLack) {
   expect_told("offsets 20 to 39 cannot be read");
 }
 
+TEST_P(StoppedNodes, AnEmptyReplicaDoesNotSpreadAWrongFileThatDoesNotFit) {
+  const std::string wrong = file_of_another_topic();
+  damage_while_stopped([&](NodeId id, const std::string& path) {
+    if (id == NodeId(1)) put_back(id, path, wrong);
+    if (id != NodeId(2)) return keep_only(id, path, id == NodeId(1) ? 20 : 0, id == NodeId(1) ? 40 : 20);
+    ASSERT_TRUE(cluster_.disk(id).remove(path));
+  });
+  expect_told("one of them is a wrong file");
+  cluster_.world().run_for(std::chrono::seconds(70));
+  EXPECT_EQ(cluster_.disk(NodeId(2)).read_file(file(0)).value_or("").size(), 0U);
+  move_out(NodeId(1));
+  expect_told("offsets 20 to 39 cannot be read");
+}
+
+TEST_P(StoppedNodes, MergeWithoutABatchInCommonOnceTheGapIsTrimmed) {
+  damage_while_stopped(
+      [&](NodeId id, const std::string& path) { keep_only(id, path, 10 * id.value(), 10 * id.value() + 10); });
+  expect_told("--before 10`");
+  trim_exactly("a", 10);
+  expect_well();
+  cluster_.kill_process(NodeId(2));
+  EXPECT_TRUE(soon([&] { return unread("a", 10).empty(); })) << unread("a", 10);
+}
+
 TEST_P(StoppedNodes, DoNotMergeWithoutABatchInCommonAndWithoutAHash) {
   const std::string wrong = file_of_another_topic();
   std::string right;
