@@ -229,6 +229,9 @@ void PeerService::locate(const io::Message& message, io::Reply reply) {
   storage::OffsetDone done =
       replying<Offset>(std::move(reply), offset_message(peer::LOCATE_REPLY, &peer::LocateReply::set_offset));
   if (segment->sealed() && request->end()) return done(fail(ErrorCode::kNotLeader, "a later segment holds the end"));
+  if (request->has_past_damage_at()) {
+    return reader_.find_past_damage(partition->id, *segment, Offset(request->past_damage_at()), std::move(done));
+  }
   if (segment->sealed()) {
     return reader_.find_time_local(partition->id, *segment, request->timestamp_ms(), std::move(done));
   }

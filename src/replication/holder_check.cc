@@ -48,6 +48,21 @@ io::Flow<Status> check_holder(const HolderCheck& check, NodeId holder) {
   });
 }
 
+io::Flow<Result<Offset>> ask_past_damage(const HolderCheck& check, NodeId holder, Offset damaged) {
+  peer::Locate request;
+  request.set_topic_id(check.segment.key.partition.value());
+  request.set_segment_id(check.segment.key.segment.value());
+  request.set_version(check.version);
+  request.set_past_damage_at(damaged.value());
+  io::Message message = io::make_message(peer::LOCATE, request);
+  WALRUS_CO_ASSIGN(const auto reply,
+                   co_await io::await_reply(check.transport, holder, std::move(message), limits::kCallTimeout));
+  WALRUS_CO_ASSIGN(const auto located, io::parse_header<peer::LocateReply>(reply, peer::LOCATE_REPLY));
+  // An earlier version takes the request for a search by time, and finds the segment's first record.
+  if (Offset(located.offset()) <= damaged) co_return fail(ErrorCode::kUnsupported);
+  co_return Offset(located.offset());
+}
+
 io::Flow<OtherHolders> check_holders(HolderCheck check) {
   OtherHolders best = OtherHolders::kNoneIsIntact;
   for (const NodeId holder : check.holders) {

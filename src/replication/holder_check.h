@@ -47,6 +47,10 @@ struct HolderCheck {
 /// As check_source(), from the holder's disk. `check` outlives the flow.
 io::Flow<Status> check_holder(const HolderCheck& check, NodeId holder);
 
+/// The offset at which the holder's next intact batch may begin, after its damaged batch with `damaged`. The segment's
+/// end if none follows. `check` outlives the flow.
+io::Flow<Result<Offset>> ask_past_damage(const HolderCheck& check, NodeId holder, Offset damaged);
+
 /// Reads the segment from the disk of one holder after the other, until one has sent all of it.
 io::Flow<OtherHolders> check_holders(HolderCheck check);
 

@@ -12,9 +12,6 @@ namespace {
 
 using storage::OffsetPosition;
 
-// Each probe of a missing batch reads it from every replica. Without probes, two gaps count as one.
-constexpr std::uint64_t kProbesOfARange = 64;
-constexpr std::uint64_t kProbesOfAWalk = 512;
 constexpr std::size_t kMaxLaterGaps = 10;
 
 Offset before(Offset offset) { return Offset(offset.value() - 1); }
@@ -111,7 +108,7 @@ class Walk {
     if (!has_gap_ && has_sealed_hash()) return holders_.unproven;
     if (result_.replicas_differ) return {};
     // Once the gaps are trimmed, no better proof will come, and readers get these batches anyway.
-    return result_.missing || has_wanted_gap_at_end_ ? holders_.adoptable : holders_.unproven;
+    return result_.missing ? holders_.adoptable : holders_.unproven;
   }
 
  private:
@@ -195,19 +192,13 @@ class Walk {
   /// No replica has the batch at `gap`. Takes the batches between it and the next known boundary from behind, and
   /// returns that boundary.
   io::Flow<OffsetPosition> pass_gap(OffsetPosition gap) {
-    const auto later = co_await find_past_gap(gap.offset);
-    if (later && later->offset > gap.offset && later->offset <= segment_.end) {
-      co_await note_gaps_within({gap.offset, co_await take_from_behind(gap, *later)});
-      co_return *later;
-    }
-    // The file here ends before the gap does. A holder whose file has the last batch can tell where the gap ends.
-    const OffsetPosition end{segment_.end, check_.own_bytes.value_or(0)};
-    const bool is_left_to_holder = (co_await read(before(end.offset), 1)).has_value();
-    if (!is_left_to_holder) co_await note_gaps_within({gap.offset, end.offset});
-    const Offset taken_from = co_await take_from_behind(gap, end);
-    has_wanted_gap_at_end_ = taken_from > wanted_from_;
-    result_.lacks_batches |= has_wanted_gap_at_end_;
-    co_return end;
+    const auto found = co_await find_past_gap(gap.offset);
+    const bool is_in_file = found && found->offset > gap.offset && found->offset <= segment_.end;
+    const OffsetPosition later = is_in_file ? *found : OffsetPosition{segment_.end, check_.own_bytes.value_or(0)};
+    const Offset taken_from = co_await take_from_behind(gap, later);
+    result_.lacks_batches |= taken_from > wanted_from_;
+    co_await note_gaps_within({gap.offset, taken_from});
+    co_return later;
   }
 
   /// Takes the holders' batches before `later`, back to the first one that none has. Returns where they begin.
@@ -235,32 +226,33 @@ class Walk {
     co_return taken.begin;
   }
 
-  /// The first and the last batch of `range` are missing. Those between them may be readable, although their positions
-  /// are not known, so that they cannot be replaced.
+  /// The replica here has no batch in `range`. Holders may have some, although their positions are not known, so that
+  /// they cannot be taken.
   io::Flow<> note_gaps_within(MissingOffsets range) {
-    const std::uint64_t step = 1 + (range.end - range.begin) / kProbesOfARange;
-    for (Offset probe = range.begin + 1; probe < range.end && probes_left_ > 0;) {
-      auto piece = co_await read_counted(probe);
-      if (!piece || piece->begin <= range.begin) {
-        probe += step;
+    for (Offset at = range.begin; at < range.end && result_.is_conclusive;) {
+      const auto piece = co_await read_from_holders(at, limits::kRepairChunkBytes);
+      if (piece) {
+        at = piece->end;
         continue;
       }
-      Offset begin = piece->begin;
-      Offset end = piece->end;
-      while (before(begin) > range.begin && (piece = co_await read_counted(before(begin)))) begin = piece->begin;
-      while (end < range.end && (piece = co_await read(end, limits::kRepairChunkBytes))) end = piece->end;
-      note_missing({range.begin, std::max(begin, range.begin + 1)});
-      range.begin = std::min(end, range.end);
-      probe = range.begin + 1;
+      const Offset found = co_await find_past_gap_of_holders(at);
+      const Offset next = std::min(range.end, found);
+      note_missing({at, next});
+      at = next;
     }
-    if (range.begin < range.end) note_missing(range);
   }
 
-  io::Flow<std::optional<Piece>> read_counted(Offset offset) {
-    if (probes_left_ == 0) co_return std::nullopt;
-    --probes_left_;
-    co_await io::delay(check_.loop, io::Duration(0));
-    co_return co_await read(offset, 1);
+  /// The first offset after `gap` at which a holder may have an intact batch.
+  io::Flow<Offset> find_past_gap_of_holders(Offset gap) {
+    Offset first = segment_.end;
+    for (const auto* holders : {&holders_.matching, &holders_.unproven}) {
+      for (const NodeId holder : *holders) {
+        const auto found = co_await ask_past_damage(check_, holder, gap);
+        result_.is_conclusive &= found.has_value();
+        first = std::min(first, found.value_or(first));
+      }
+    }
+    co_return first;
   }
 
   void note_missing(MissingOffsets gap) {
@@ -285,9 +277,7 @@ class Walk {
   const MendingSources holders_;
   std::uint64_t hash_ = 0;  // of the batches so far, unless there is a gap
   bool has_gap_ = false;
-  bool has_wanted_gap_at_end_ = false;  // of the file here; it may be left to a holder to name
   bool has_read_unproven_ = false;
-  std::uint64_t probes_left_ = kProbesOfAWalk;
   Mending result_;
 };
 

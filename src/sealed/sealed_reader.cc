@@ -173,6 +173,22 @@ void SealedReader::read_local(PartitionId partition, const metadata::SegmentInfo
   (*opened)->read_for(purpose, from, end, max_bytes, std::move(done));
 }
 
+void SealedReader::find_past_damage(PartitionId partition, const metadata::SegmentInfo& segment, Offset damaged,
+                                    storage::OffsetDone done) {
+  if (!segment.sealed() || damaged < segment.base || damaged >= segment.end) {
+    return done(fail(ErrorCode::kOffsetOutOfRange, "no sealed segment has that offset"));
+  }
+  auto on_found = [end = segment.end,
+                   done = std::move(done)](Result<std::optional<storage::OffsetPosition>> found) mutable {
+    if (!found && !storage::is_fault_of_file(found.error())) return done(fail(found.error()));
+    const auto boundary = found.value_or(std::nullopt);
+    done(boundary ? std::min(boundary->offset, end) : end);
+  };
+  const auto opened = open_local(partition, segment, damaged);
+  if (!opened) return on_found(fail(opened.error()));
+  (*opened)->find_past_damage(damaged, std::move(on_found));
+}
+
 void SealedReader::read_committed(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
                                   Offset from, std::size_t max_bytes, storage::BatchesDone done,
                                   io::DiskClass disk_class) {

@@ -66,6 +66,11 @@ class SealedReader {
   void find_time_local(PartitionId partition, const metadata::SegmentInfo& segment, std::int64_t timestamp_ms,
                        storage::OffsetDone done);
 
+  /// As Segment::find_past_damage(), in this node's replica of a sealed segment. If no batch follows: the segment's
+  /// end.
+  void find_past_damage(PartitionId partition, const metadata::SegmentInfo& segment, Offset damaged,
+                        storage::OffsetDone done);
+
   /// The budget shared by everything on this shard that reads individual records.
   storage::DecompressionBudget& decompressed() { return decompressed_; }
 

@@ -101,6 +101,22 @@ TEST_P(StoppedNodes, ALostReplicaGetsWhatFollowsABatchThatNoneHas) {
   expect_well();
 }
 
+TEST_P(StoppedNodes, NameOnlyOffsetsThatNoneHasHoweverManyGapsThereAre) {
+  constexpr std::uint64_t kRecords = 200;
+  ASSERT_EQ(request(fmt::format("REGISTER many segment_entries={}", kRecords)), "OK");
+  for (std::uint64_t i = 0; i < kRecords + 1; ++i) ASSERT_EQ(put("many", 100), "OK");
+  const std::string path = file_of({partition("many")->id, SegmentId(0)});
+  damage_while_stopped([&](NodeId id, const std::string&) {
+    const std::uint64_t batch_bytes = storage::parse_batch_header(cluster_.disk(id).read_file(path).value())->size;
+    for (std::uint64_t odd = 1; odd < kRecords; odd += 2) cluster_.disk(id).flip_bits(path, odd * batch_bytes + 80);
+    if (id != NodeId(1)) ASSERT_TRUE(cluster_.disk(id).remove(path));
+  });
+  expect_told("--before 2`");
+  for (const Health health = health_of(cluster_); const Problem& problem : health.problems.list()) {
+    EXPECT_THAT(problem.cause, testing::AllOf(testing::StartsWith("offsets 1 to 1 "), testing::HasSubstr("99 more")));
+  }
+}
+
 TEST_P(StoppedNodes, TakeNoBatchOfAWrongFile) {
   const std::string wrong = file_of_another_topic();
   damage_while_stopped([&](NodeId id, const std::string& path) {
