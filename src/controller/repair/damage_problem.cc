@@ -132,9 +132,10 @@ std::optional<Problem> problem_of_damage(const DamageFacts& facts) {
   if (auto problem = problem_of_content({facts.partition.id, segment.id}, *facts.mending)) return problem;
   if (!facts.mending->lacks_batches) return std::nullopt;  // the partition was trimmed past the damage
   if (!facts.mending->missing) {
-    return Problem{
-        ProblemKind::kBadReplica, "the replica here is damaged, and no other one is whole",
-        "Readers get each batch from a replica that has it. Check the disks, and remove none of these nodes."};
+    return Problem{ProblemKind::kBadReplica, "the replica here is damaged, and no other one is whole",
+                   "Readers get each batch from a replica that has it. Check the disks, and remove none of these "
+                   "nodes. If this lasts, stop a node and put its file back from a copy. It also ends when retention "
+                   "or a trim deletes the whole segment."};
   }
   return Problem{ProblemKind::kUnreadable, missing_offsets_text(*facts.mending, facts.held_beside),
                  advice_for_missing(facts, facts.mending->missing->end)};
