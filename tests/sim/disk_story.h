@@ -59,8 +59,9 @@ class DiskStory {
       const auto values = reply.starts_with("OK") ? values_of(reply) : std::vector<std::string>();
       if (values.empty()) return fmt::format("{} of {}: {}", found, wanted.size(), reply.substr(0, 200));
       offset += values.size();
-      for (const std::string& value : values)
+      for (const std::string& value : values) {
         found += found < wanted.size() && value.starts_with(wanted[found]) ? 1 : 0;
+      }
     }
     return {};
   }
