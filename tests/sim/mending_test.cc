@@ -113,7 +113,8 @@ TEST_P(StoppedNodes, NameOnlyOffsetsThatNoneHasHoweverManyGapsThereAre) {
   });
   expect_told("--before 2`");
   for (const Health health = health_of(cluster_); const Problem& problem : health.problems.list()) {
-    EXPECT_THAT(problem.cause, testing::AllOf(testing::StartsWith("offsets 1 to 1 "), testing::HasSubstr("99 more")));
+    EXPECT_THAT(problem.cause,
+                testing::AllOf(testing::StartsWith("offsets 1 to 1 "), testing::HasSubstr(" and 99 more ")));
   }
 }
 
