@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/crc32c.h"
 #include "base/limits.h"
 #include "io/stored_file.h"
 #include "storage/segment/claimed_extent.h"
@@ -16,7 +17,10 @@ namespace walrus::storage {
 namespace {
 
 constexpr std::uint64_t kSectorBytes = 4 * limits::kKiB;
+constexpr std::uint64_t kLengthEndsAt = 12;
 constexpr std::size_t kMagicAt = 16;
+constexpr std::size_t kCrcAt = 17;
+constexpr std::size_t kRecordCountAt = 57;
 constexpr std::uint64_t kProvenChainBytes = 4 * limits::kMiB;
 constexpr std::size_t kManyBatches = 16;
 constexpr std::size_t kMaxComparedChains = 256;
@@ -125,15 +129,69 @@ Result<std::optional<OffsetPosition>> end_by_header(Piece& piece, OffsetPosition
   return OffsetPosition{at.offset + claimed.offsets, at.position + claimed.bytes};
 }
 
-/// As end_by_header(), for a batch whose only damage is its base offset, which no CRC covers. The next header, or the
-/// end of the file, must confirm that.
-Result<std::optional<OffsetPosition>> end_despite_base(Piece& piece, OffsetPosition at, std::uint64_t size) {
-  const auto batch = checked_batch(piece, at.position);
-  if (!batch && batch.error().code != ErrorCode::kCorrupt) return fail(batch.error());
-  if (!batch) return std::nullopt;
-  const OffsetPosition end{at.offset + (batch->end_offset() - batch->base_offset), at.position + batch->size};
-  WALRUS_ASSIGN(const auto after, end_by_header(piece, end));
-  return after || end.position == size ? std::optional(end) : std::nullopt;
+/// The `count` bytes at `position`; empty if the file ends before them, or they have a bad sector.
+Result<std::string_view> exactly(Piece& piece, std::uint64_t position, std::size_t count) {
+  const auto bytes = piece.at(position, count);
+  if (!bytes && bytes.error().code != ErrorCode::kCorrupt) return fail(bytes.error());
+  return bytes && bytes->size() >= count ? bytes->substr(0, count) : std::string_view();
+}
+
+/// Where the batch at `at` ends by its CRC. Its base offset and its magic may be damaged, and one bit of its length.
+Result<std::optional<OffsetPosition>> end_by_crc(Piece& piece, OffsetPosition at, std::uint64_t size) {
+  WALRUS_ASSIGN(const std::string_view header, exactly(piece, at.position, kBatchHeaderBytes));
+  if (header.empty()) return std::nullopt;
+  const ClaimedExtent claimed(header.data());
+  const auto crc = load_big<std::uint32_t>(header.data() + kCrcAt);
+  for (std::uint64_t flip = 0; flip <= UINT32_MAX; flip = std::max<std::uint64_t>(1, 2 * flip)) {
+    const std::uint64_t bytes = kLengthEndsAt + ((claimed.bytes - kLengthEndsAt) ^ flip);
+    const OffsetPosition end{at.offset + claimed.offsets, at.position + bytes};
+    if (bytes < kBatchHeaderBytes || bytes > limits::kMaxPeerMessageBytes || end.position > size) continue;
+    if (flip != 0 && end.position < size) {  // reading the next header costs less than a CRC for each length
+      WALRUS_ASSIGN(const std::string_view next, exactly(piece, end.position, kBatchHeaderBytes));
+      if (next.empty() || (next[kMagicAt] != 2 && ClaimedExtent(next.data()).base != end.offset.value())) continue;
+    }
+    WALRUS_ASSIGN(const std::string_view batch, exactly(piece, at.position, static_cast<std::size_t>(bytes)));
+    if (!batch.empty() && crc32c(batch.substr(kCrcAt + sizeof(crc))) == crc) return end;
+  }
+  return std::nullopt;
+}
+
+/// Passes batches whose only damage is in the fields that no CRC covers, up to a header that has the expected offset.
+/// The end of the file confirms only a single batch: several might have later offsets with good reason.
+Result<std::optional<OffsetPosition>> pass_by_crcs(Piece& piece, OffsetPosition at, std::uint64_t size) {
+  for (std::size_t passed = 0; passed < kManyBatches; ++passed) {
+    WALRUS_ASSIGN(const auto end, end_by_crc(piece, at, size));
+    if (!end || end->position == size) return passed == 0 ? end : std::nullopt;
+    WALRUS_ASSIGN(const auto after, end_by_header(piece, *end));
+    if (after) return end;
+    at = *end;
+  }
+  return std::nullopt;
+}
+
+/// Whether its CRC or its count of records confirms how many offsets the batch has. Only then is it the next batch's
+/// fault if that begins with another offset than expected.
+bool has_sure_offsets(Piece& piece, std::uint64_t position) {
+  const std::string_view header = exactly(piece, position, kBatchHeaderBytes).value_or("");
+  if (header.empty()) return false;
+  return load_big<std::uint32_t>(header.data() + kRecordCountAt) == ClaimedExtent(header.data()).offsets ||
+         checked_batch(piece, position).has_value();
+}
+
+/// The first boundary after the damaged batch at `at` that a header with the expected offset confirms, or the end of
+/// the file. If the damage is in one field, either the batch's CRC or its length leads there.
+Result<std::optional<OffsetPosition>> pass_damaged(Piece& piece, OffsetPosition at, std::uint64_t size) {
+  WALRUS_ASSIGN(const auto claimed, end_by_header(piece, at));
+  const bool has_more = claimed && claimed->position < size;
+  if (has_more) {
+    WALRUS_ASSIGN(const auto after, end_by_header(piece, *claimed));
+    if (after) return claimed;
+  }
+  WALRUS_ASSIGN(const auto proven, pass_by_crcs(piece, at, size));
+  if (proven) return proven;
+  if (!has_more) return claimed && claimed->position == size ? claimed : std::nullopt;
+  if (!has_sure_offsets(piece, at.position)) return std::nullopt;
+  return pass_by_crcs(piece, *claimed, size);
 }
 
 /// Batches whose headers follow each other.
@@ -157,8 +215,8 @@ Result<Chain> follow_headers(Piece& piece, OffsetPosition begin, std::uint64_t s
   Chain chain{.begin = begin, .end = begin};
   for (OffsetPosition last = begin; !chain.is_proven;) {
     WALRUS_ASSIGN(auto next, end_by_header(piece, chain.end));
-    if (!next) {
-      WALRUS_ASSIGN(next, end_despite_base(piece, chain.end, size));
+    if (!next && has_sure_offsets(piece, last.position)) {
+      WALRUS_ASSIGN(next, pass_by_crcs(piece, chain.end, size));
     }
     if (!next) {
       chain.is_proven = ends_with_cut_header(piece, chain, size);
@@ -222,21 +280,19 @@ Result<ScanEnd> scan_in(Piece& piece, OffsetPosition from, std::uint64_t size, c
 
 Result<std::optional<OffsetPosition>> find_next_in(Piece& piece, OffsetPosition damaged, std::uint64_t size,
                                                    bool may_be_cut) {
-  std::optional<Offset> after_cut;
-  // If only bodies are damaged, the headers lead to the next batch.
-  for (OffsetPosition at = damaged;;) {
-    WALRUS_ASSIGN(const auto next, end_by_header(piece, at));
-    // If the file was cut within the batch, all that follows are its records. Otherwise its length is damaged.
-    if (next && next->position > size && may_be_cut) after_cut = next->offset;
-    if (!next || next->position > size) break;
+  for (;;) {
+    WALRUS_ASSIGN(const auto next, pass_damaged(piece, damaged, size));
+    if (!next) break;
     if (next->position == size) return std::nullopt;
-    WALRUS_ASSIGN(const auto after_next, end_by_header(piece, *next));
-    if (!after_next) break;
     const auto batch = checked_batch(piece, next->position);
     if (batch) return next;
     if (batch.error().code != ErrorCode::kCorrupt) return fail(batch.error());
-    at = *next;
+    damaged = *next;
   }
+  // If the file was cut within the batch, all that follows are its records. Otherwise its length is damaged.
+  WALRUS_ASSIGN(const auto claimed, end_by_header(piece, damaged));
+  std::optional<Offset> after_cut;
+  if (claimed && claimed->position > size && may_be_cut) after_cut = claimed->offset;
   std::deque<Chain> chains;
   std::optional<Chain> rejected;
   for (OffsetPosition from{after_cut.value_or(damaged.offset + 1), damaged.position + 1};; chains.pop_front()) {

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <random>
 #include <string>
 #include <unistd.h>
 #include <vector>
@@ -72,6 +73,28 @@ TEST_F(NextBatch, IsNotHiddenByTheWrongLengthOfALaterOne) {
   std::vector<std::uint64_t> intact{0, 20};
   for (std::uint64_t base = 40; base < 150; base += 10) file += batch_at(intact.emplace_back(base));
   EXPECT_EQ(found_in(file), intact);
+}
+
+TEST_F(NextBatch, IsExactlyEachIntactOneIfEachOtherHasOneFlippedBit) {
+  constexpr std::size_t kCountAt = 23;  // with a flip in these four bytes, only the next header has the next offset
+  for (std::uint32_t seed = 1; seed <= 300; ++seed) {
+    std::mt19937 random(seed);
+    std::string file;
+    std::vector<std::uint64_t> intact;
+    for (std::uint64_t base = 0; base < 400; base += 10) {
+      std::string batch = batch_at(base, random() % 4 == 0 ? batch_at(base + 10) : "value");
+      std::size_t at = random() % (random() % 4 == 0 ? batch.size() : kCountAt);
+      if (at >= kCountAt && at < kCountAt + 4) at += 4;
+      const bool is_in_leader_epoch = at >= 12 && at < 16;  // which nothing checks
+      if (random() % 2 == 0 || is_in_leader_epoch) {
+        intact.push_back(base);
+      } else {
+        batch[at] = static_cast<char>(batch[at] ^ 1 << random() % 8);
+      }
+      file += batch;
+    }
+    ASSERT_EQ(found_in(file + batch_at(intact.emplace_back(400))), intact) << "seed " << seed;
+  }
 }
 
 TEST_F(NextBatch, MayLieBetweenTwoDestroyedOnesOrBeforeATornEnd) {
