@@ -20,7 +20,6 @@ struct ClaimedExtent {
   std::uint64_t offsets;
   std::uint64_t bytes;
 
- private:
   static constexpr std::size_t kLengthAt = 8;
   static constexpr std::uint64_t kLengthEndsAt = 12;
   static constexpr std::size_t kLastOffsetDeltaAt = 23;

@@ -17,7 +17,6 @@ namespace walrus::storage {
 namespace {
 
 constexpr std::uint64_t kSectorBytes = 4 * limits::kKiB;
-constexpr std::uint64_t kLengthEndsAt = 12;
 constexpr std::size_t kMagicAt = 16;
 constexpr std::size_t kCrcAt = 17;
 constexpr std::size_t kRecordCountAt = 57;
@@ -136,14 +135,33 @@ Result<std::string_view> exactly(Piece& piece, std::uint64_t position, std::size
   return bytes && bytes->size() >= count ? bytes->substr(0, count) : std::string_view();
 }
 
-/// Where the batch at `at` ends by its CRC. Its base offset and its magic may be damaged, and one bit of its length.
+/// How many offsets `batch` has, if its CRC is right. Unless it was compacted, it has as many offsets as records, so
+/// one of these two numbers may be damaged.
+std::optional<std::uint64_t> offsets_by_crc(std::string_view batch) {
+  const auto has_right_crc = [](std::string_view bytes) {
+    return crc32c(bytes.substr(kCrcAt + sizeof(std::uint32_t))) == load_big<std::uint32_t>(bytes.data() + kCrcAt);
+  };
+  const std::uint64_t offsets = ClaimedExtent(batch.data()).offsets;
+  const std::uint64_t records = load_big<std::uint32_t>(batch.data() + kRecordCountAt);
+  if (has_right_crc(batch)) return offsets;
+  if (offsets == records) return std::nullopt;
+  std::string mended(batch);
+  for (const std::uint64_t count : {offsets, records}) {
+    store_big<std::uint32_t>(mended.data() + ClaimedExtent::kLastOffsetDeltaAt, static_cast<std::uint32_t>(count - 1));
+    store_big<std::uint32_t>(mended.data() + kRecordCountAt, static_cast<std::uint32_t>(count));
+    if (count > 0 && has_right_crc(mended)) return count;
+  }
+  return std::nullopt;
+}
+
+/// Where the batch at `at` ends by its CRC. Its base offset and its magic may be damaged, one bit of its length, and
+/// one of its counts.
 Result<std::optional<OffsetPosition>> end_by_crc(Piece& piece, OffsetPosition at, std::uint64_t size) {
   WALRUS_ASSIGN(const std::string_view header, exactly(piece, at.position, kBatchHeaderBytes));
   if (header.empty()) return std::nullopt;
   const ClaimedExtent claimed(header.data());
-  const auto crc = load_big<std::uint32_t>(header.data() + kCrcAt);
   for (std::uint64_t flip = 0; flip <= UINT32_MAX; flip = std::max<std::uint64_t>(1, 2 * flip)) {
-    const std::uint64_t bytes = kLengthEndsAt + ((claimed.bytes - kLengthEndsAt) ^ flip);
+    const std::uint64_t bytes = ClaimedExtent::kLengthEndsAt + ((claimed.bytes - ClaimedExtent::kLengthEndsAt) ^ flip);
     const OffsetPosition end{at.offset + claimed.offsets, at.position + bytes};
     if (bytes < kBatchHeaderBytes || bytes > limits::kMaxPeerMessageBytes || end.position > size) continue;
     if (flip != 0 && end.position < size) {  // reading the next header costs less than a CRC for each length
@@ -151,12 +169,13 @@ Result<std::optional<OffsetPosition>> end_by_crc(Piece& piece, OffsetPosition at
       if (next.empty() || (next[kMagicAt] != 2 && ClaimedExtent(next.data()).base != end.offset.value())) continue;
     }
     WALRUS_ASSIGN(const std::string_view batch, exactly(piece, at.position, static_cast<std::size_t>(bytes)));
-    if (!batch.empty() && crc32c(batch.substr(kCrcAt + sizeof(crc))) == crc) return end;
+    const auto offsets = batch.empty() ? std::nullopt : offsets_by_crc(batch);
+    if (offsets) return OffsetPosition{at.offset + *offsets, end.position};
   }
   return std::nullopt;
 }
 
-/// Passes batches whose only damage is in the fields that no CRC covers, up to a header that has the expected offset.
+/// Passes batches as end_by_crc() does, up to a header that has the expected offset.
 /// The end of the file confirms only a single batch: several might have later offsets with good reason.
 Result<std::optional<OffsetPosition>> pass_by_crcs(Piece& piece, OffsetPosition at, std::uint64_t size) {
   for (std::size_t passed = 0; passed < kManyBatches; ++passed) {
@@ -181,15 +200,13 @@ bool has_sure_offsets(Piece& piece, std::uint64_t position) {
 /// The first boundary after the damaged batch at `at` that a header with the expected offset confirms, or the end of
 /// the file. If the damage is in one field, either the batch's CRC or its length leads there.
 Result<std::optional<OffsetPosition>> pass_damaged(Piece& piece, OffsetPosition at, std::uint64_t size) {
-  WALRUS_ASSIGN(const auto claimed, end_by_header(piece, at));
-  const bool has_more = claimed && claimed->position < size;
-  if (has_more) {
-    WALRUS_ASSIGN(const auto after, end_by_header(piece, *claimed));
-    if (after) return claimed;
-  }
   WALRUS_ASSIGN(const auto proven, pass_by_crcs(piece, at, size));
   if (proven) return proven;
-  if (!has_more) return claimed && claimed->position == size ? claimed : std::nullopt;
+  WALRUS_ASSIGN(const auto claimed, end_by_header(piece, at));
+  if (!claimed || claimed->position > size) return std::nullopt;
+  if (claimed->position == size) return claimed;
+  WALRUS_ASSIGN(const auto after, end_by_header(piece, *claimed));
+  if (after) return claimed;
   if (!has_sure_offsets(piece, at.position)) return std::nullopt;
   return pass_by_crcs(piece, *claimed, size);
 }

@@ -39,7 +39,7 @@ class DamagedSegment {
 
   void flip_headers_near_each_other() {
     std::size_t batch = below(batches_.size());
-    // No CRC covers a base offset, so only a neighbour can show that it is wrong, and not one with a wrong count.
+    // No CRC covers a base offset, so only a neighbour can show that it is wrong.
     const bool spares_base = below(2) == 0;
     for (int i = 0; i < 3 && batch < batches_.size(); ++i, batch += (spares_base ? 1 : 3) + below(3)) {
       flip_the_header_of(batch, spares_base);

@@ -76,15 +76,13 @@ TEST_F(NextBatch, IsNotHiddenByTheWrongLengthOfALaterOne) {
 }
 
 TEST_F(NextBatch, IsExactlyEachIntactOneIfEachOtherHasOneFlippedBit) {
-  constexpr std::size_t kCountAt = 23;  // with a flip in these four bytes, only the next header has the next offset
-  for (std::uint32_t seed = 1; seed <= 300; ++seed) {
+  for (std::uint32_t seed = 1; seed <= 1000; ++seed) {
     std::mt19937 random(seed);
     std::string file;
     std::vector<std::uint64_t> intact;
     for (std::uint64_t base = 0; base < 400; base += 10) {
       std::string batch = batch_at(base, random() % 4 == 0 ? batch_at(base + 10) : "value");
-      std::size_t at = random() % (random() % 4 == 0 ? batch.size() : kCountAt);
-      if (at >= kCountAt && at < kCountAt + 4) at += 4;
+      const std::size_t at = random() % (random() % 4 == 0 ? batch.size() : kBatchHeaderBytes);
       const bool is_in_leader_epoch = at >= 12 && at < 16;  // which nothing checks
       if (random() % 2 == 0 || is_in_leader_epoch) {
         intact.push_back(base);
