@@ -24,7 +24,7 @@ std::string batch_at(std::uint64_t base, const std::string& sixth = "value") {
 
 class NextBatch : public testing::Test {
  protected:
-  ~NextBatch() override { std::filesystem::remove(path_); }
+  void TearDown() override { std::filesystem::remove(path_); }
 
   /// The first offsets of the batches that a reader finds in a file of these bytes.
   std::vector<std::uint64_t> found_in(const std::string& bytes) {
