@@ -88,6 +88,13 @@ auto replying(io::Reply reply, MakeMessage make_message) {
   };
 }
 
+io::Message boundary_message(storage::OffsetPosition boundary) {
+  peer::LocateReply located;
+  located.set_offset(boundary.offset.value());
+  located.set_position(boundary.position);
+  return io::make_message(peer::LOCATE_REPLY, located);
+}
+
 }  // namespace
 
 template <class Request>
@@ -226,12 +233,13 @@ void PeerService::locate(const io::Message& message, io::Reply reply) {
     located.set_max_time_ms((*leader)->reads().max_time());
     return reply(io::make_message(peer::LOCATE_REPLY, located));
   }
+  if (request->has_past_damage_at()) {
+    return reader_.find_past_damage(partition->id, *segment, Offset(request->past_damage_at()),
+                                    replying<storage::OffsetPosition>(std::move(reply), boundary_message));
+  }
   storage::OffsetDone done =
       replying<Offset>(std::move(reply), offset_message(peer::LOCATE_REPLY, &peer::LocateReply::set_offset));
   if (segment->sealed() && request->end()) return done(fail(ErrorCode::kNotLeader, "a later segment holds the end"));
-  if (request->has_past_damage_at()) {
-    return reader_.find_past_damage(partition->id, *segment, Offset(request->past_damage_at()), std::move(done));
-  }
   if (segment->sealed()) {
     return reader_.find_time_local(partition->id, *segment, request->timestamp_ms(), std::move(done));
   }

@@ -48,7 +48,7 @@ io::Flow<Status> check_holder(const HolderCheck& check, NodeId holder) {
   });
 }
 
-io::Flow<Result<Offset>> ask_past_damage(const HolderCheck& check, NodeId holder, Offset damaged) {
+io::Flow<Result<storage::OffsetPosition>> ask_past_damage(const HolderCheck& check, NodeId holder, Offset damaged) {
   peer::Locate request;
   request.set_topic_id(check.segment.key.partition.value());
   request.set_segment_id(check.segment.key.segment.value());
@@ -60,7 +60,7 @@ io::Flow<Result<Offset>> ask_past_damage(const HolderCheck& check, NodeId holder
   WALRUS_CO_ASSIGN(const auto located, io::parse_header<peer::LocateReply>(reply, peer::LOCATE_REPLY));
   // An earlier version takes the request for a search by time, and finds the segment's first record.
   if (Offset(located.offset()) <= damaged) co_return fail(ErrorCode::kUnsupported);
-  co_return Offset(located.offset());
+  co_return storage::OffsetPosition{Offset(located.offset()), located.position()};
 }
 
 io::Flow<OtherHolders> check_holders(HolderCheck check) {

@@ -5,7 +5,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <vector>
 
 #include "base/limits.h"
@@ -40,16 +39,15 @@ struct HolderCheck {
   SealedSegment segment;
   std::vector<NodeId> holders;
   std::uint64_t version = 0;
-  /// Set if this node is a listed holder, too, so that its replica had the sealed content: the size of that, or 0.
-  std::optional<std::uint64_t> own_bytes = {};
+  bool is_listed = false;  ///< this node is a listed holder, too, so its replica had the sealed content
 };
 
 /// As check_source(), from the holder's disk. `check` outlives the flow.
 io::Flow<Status> check_holder(const HolderCheck& check, NodeId holder);
 
-/// The offset at which the holder's next intact batch may begin, after its damaged batch with `damaged`. The segment's
-/// end if none follows. `check` outlives the flow.
-io::Flow<Result<Offset>> ask_past_damage(const HolderCheck& check, NodeId holder, Offset damaged);
+/// The boundary at which the holder's next intact batch may begin, after its damaged batch with `damaged`. The
+/// segment's end if none follows. `check` outlives the flow.
+io::Flow<Result<storage::OffsetPosition>> ask_past_damage(const HolderCheck& check, NodeId holder, Offset damaged);
 
 /// Reads the segment from the disk of one holder after the other, until one has sent all of it.
 io::Flow<OtherHolders> check_holders(HolderCheck check);

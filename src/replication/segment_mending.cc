@@ -14,8 +14,6 @@ using storage::OffsetPosition;
 
 constexpr std::size_t kMaxLaterGaps = 10;
 
-Offset before(Offset offset) { return Offset(offset.value() - 1); }
-
 /// Intact batches with consecutive offsets.
 struct Piece {
   storage::Batches batches;
@@ -54,7 +52,7 @@ storage::Segment* mendable_replica(storage::ShardStore& store, const SealedSegme
 
 /// A listed holder's replica that was opened with damage, or cut short. It ends there until it is examined again.
 bool ends_early(const HolderCheck& check, const storage::Segment* own) {
-  return check.own_bytes && own != nullptr && (own->damaged() || own->end() < check.segment.end);
+  return check.is_listed && own != nullptr && (own->damaged() || own->end() < check.segment.end);
 }
 
 /// No batches if the replica here ends before `offset`.
@@ -88,10 +86,17 @@ class Walk {
     for (OffsetPosition at{segment_.base, 0}; at.offset < segment_.end && result_.is_conclusive;) {
       co_await io::delay(check_.loop, io::Duration(0));
       auto piece = co_await read(at.offset, limits::kRepairChunkBytes);
-      if (piece && piece->is_from_holder) co_await fit_into_gap(*piece, at);
-      if (!piece || piece->batches.empty() || piece->begin != at.offset || piece->end > segment_.end) {
+      if (!piece) {
         has_gap_ = true;
         at = co_await pass_gap(at);
+        continue;
+      }
+      if (piece->is_from_holder) co_await fit_into_gap(*piece, at);
+      if (piece->batches.empty() || piece->begin != at.offset || piece->end > segment_.end) {
+        // The files disagree on where batches lie, so only the one here can tell where to go on.
+        has_gap_ = true;
+        at = co_await own_boundary_after(at.offset);
+        result_.lacks_batches |= at.offset > wanted_from_;
         continue;
       }
       keep(*piece, at.position);
@@ -148,7 +153,7 @@ class Walk {
   /// As Segment::find_past_damage(), in the replica here.
   io::Flow<std::optional<OffsetPosition>> find_past_gap(Offset gap) {
     storage::Segment* const own = store_.find(segment_.key);
-    if (own == nullptr) co_return std::nullopt;
+    if (own == nullptr || sources_ == Sources::kHoldersOnly) co_return std::nullopt;
     const auto found = co_await io::completion<Result<std::optional<OffsetPosition>>>(
         [&](auto done) { own->find_past_damage(gap, std::move(done)); });
     if (!found) result_.is_conclusive = false;
@@ -157,7 +162,6 @@ class Walk {
 
   /// Drops the holder's batches that would overwrite intact ones: samples cannot give every wrong file away.
   io::Flow<> fit_into_gap(Piece& piece, OffsetPosition gap) {
-    if (sources_ == Sources::kHoldersOnly) co_return;
     const auto later = co_await find_past_gap(gap.offset);
     if (!result_.is_conclusive) piece.batches.clear();
     if (!later) co_return;
@@ -189,70 +193,25 @@ class Walk {
     result_.lacks_batches |= !is_written && piece.end > wanted_from_;
   }
 
-  /// No replica has the batch at `gap`. Takes the batches between it and the next known boundary from behind, and
-  /// returns that boundary.
+  /// No replica has the batch at `gap`. Returns the first boundary after it that any replica knows.
   io::Flow<OffsetPosition> pass_gap(OffsetPosition gap) {
-    const auto found = co_await find_past_gap(gap.offset);
-    const bool is_in_file = found && found->offset > gap.offset && found->offset <= segment_.end;
-    const OffsetPosition later = is_in_file ? *found : OffsetPosition{segment_.end, check_.own_bytes.value_or(0)};
-    const Offset taken_from = co_await take_from_behind(gap, later);
-    result_.lacks_batches |= taken_from > wanted_from_;
-    co_await note_gaps_within({gap.offset, taken_from});
-    co_return later;
-  }
-
-  /// Takes the holders' batches before `later`, back to the first one that none has. Returns where they begin.
-  io::Flow<Offset> take_from_behind(OffsetPosition gap, OffsetPosition later) {
-    Piece taken{.batches = {}, .begin = later.offset, .end = later.offset, .is_from_holder = true};  // the last first
-    std::uint64_t position = later.position;
-    for (bool has_more = true; has_more; later = {taken.begin, position}) {
-      while (has_more && later.position - position < limits::kRepairChunkBytes) {
-        co_await io::delay(check_.loop, io::Duration(0));
-        std::optional<Piece> piece;
-        if (before(taken.begin) > gap.offset) piece = co_await read_from_holders(before(taken.begin), 1);
-        has_more = piece && piece->end == taken.begin && piece->begin > gap.offset &&
-                   gap.position + total_size(piece->batches) < position;
-        if (!has_more) break;
-        position -= total_size(piece->batches);
-        taken.begin = piece->begin;
-        taken.is_unproven |= piece->is_unproven;
-        taken.batches.insert(taken.batches.end(), piece->batches.rbegin(), piece->batches.rend());
-      }
-      std::ranges::reverse(taken.batches);
-      if (!taken.batches.empty()) keep(taken, position);
-      taken.batches.clear();
-      taken.end = taken.begin;
-    }
-    co_return taken.begin;
-  }
-
-  /// The replica here has no batch in `range`. Holders may have some, although their positions are not known, so that
-  /// they cannot be taken.
-  io::Flow<> note_gaps_within(MissingOffsets range) {
-    for (Offset at = range.begin; at < range.end && result_.is_conclusive;) {
-      const auto piece = co_await read_from_holders(at, limits::kRepairChunkBytes);
-      if (piece) {
-        at = piece->end;
-        continue;
-      }
-      const Offset found = co_await find_past_gap_of_holders(at);
-      const Offset next = std::min(range.end, found);
-      note_missing({at, next});
-      at = next;
-    }
-  }
-
-  /// The first offset after `gap` at which a holder may have an intact batch.
-  io::Flow<Offset> find_past_gap_of_holders(Offset gap) {
-    Offset first = segment_.end;
+    OffsetPosition next = co_await own_boundary_after(gap.offset);
     for (const auto* holders : {&holders_.matching, &holders_.unproven}) {
       for (const NodeId holder : *holders) {
-        const auto found = co_await ask_past_damage(check_, holder, gap);
+        const auto found = co_await ask_past_damage(check_, holder, gap.offset);
         result_.is_conclusive &= found.has_value();
-        first = std::min(first, found.value_or(first));
+        // An earlier position can only be of a wrong file, and might lead to overwriting intact batches.
+        if (found && found->offset < next.offset) next = {found->offset, std::max(found->position, gap.position)};
       }
     }
-    co_return first;
+    note_missing({gap.offset, next.offset});
+    co_return next;
+  }
+
+  /// The end of the segment if the file here has nothing after `gap`.
+  io::Flow<OffsetPosition> own_boundary_after(Offset gap) {
+    const auto found = co_await find_past_gap(gap);
+    co_return found && found->offset > gap && found->offset < segment_.end ? *found : OffsetPosition{segment_.end};
   }
 
   void note_missing(MissingOffsets gap) {

@@ -1,8 +1,8 @@
 // Mends a damaged replica of a sealed segment when no holder has the whole segment intact. Replicas that are damaged in
 // different places still have every record between them, so each takes the batches that it lacks from the others.
 //
-// A batch has the same position in all replicas' files. Past a batch that no replica has, the positions are found from
-// behind, starting at the next batch that is intact here, or at the end of the segment.
+// A batch has the same position in all replicas' files. Past a batch that no replica has, the one with the next intact
+// batch tells its position.
 //
 // Loop thread only.
 #pragma once

@@ -174,15 +174,15 @@ void SealedReader::read_local(PartitionId partition, const metadata::SegmentInfo
 }
 
 void SealedReader::find_past_damage(PartitionId partition, const metadata::SegmentInfo& segment, Offset damaged,
-                                    storage::OffsetDone done) {
+                                    std::move_only_function<void(Result<storage::OffsetPosition>)> done) {
   if (!segment.sealed() || damaged < segment.base || damaged >= segment.end) {
     return done(fail(ErrorCode::kOffsetOutOfRange, "no sealed segment has that offset"));
   }
-  auto on_found = [end = segment.end,
+  auto on_found = [end = storage::OffsetPosition{segment.end, segment.bytes},
                    done = std::move(done)](Result<std::optional<storage::OffsetPosition>> found) mutable {
     if (!found && !storage::is_fault_of_file(found.error())) return done(fail(found.error()));
     const auto boundary = found.value_or(std::nullopt);
-    done(boundary ? std::min(boundary->offset, end) : end);
+    done(boundary && boundary->offset < end.offset ? *boundary : end);
   };
   const auto opened = open_local(partition, segment, damaged);
   if (!opened) return on_found(fail(opened.error()));

@@ -69,7 +69,7 @@ class SealedReader {
   /// As Segment::find_past_damage(), in this node's replica of a sealed segment. If no batch follows: the segment's
   /// end.
   void find_past_damage(PartitionId partition, const metadata::SegmentInfo& segment, Offset damaged,
-                        storage::OffsetDone done);
+                        std::move_only_function<void(Result<storage::OffsetPosition>)> done);
 
   /// The budget shared by everything on this shard that reads individual records.
   storage::DecompressionBudget& decompressed() { return decompressed_; }

@@ -101,6 +101,17 @@ TEST_P(StoppedNodes, ALostReplicaGetsWhatFollowsABatchThatNoneHas) {
   expect_well();
 }
 
+TEST_P(StoppedNodes, LostReplicasGetTheBatchesBetweenTwoGaps) {
+  damage_while_stopped([&](NodeId id, const std::string& path) {
+    if (id == NodeId(1)) return keep_only(id, path, 10, 30);
+    ASSERT_TRUE(cluster_.disk(id).remove(path));
+  });
+  expect_told("--before 10`");
+  cluster_.kill_process(NodeId(1));
+  const auto is_read = [&] { return request("FETCH a 10").contains(acknowledged_record("a", 29)); };
+  EXPECT_TRUE(soon(is_read)) << told();
+}
+
 TEST_P(StoppedNodes, NameOnlyOffsetsThatNoneHasHoweverManyGapsThereAre) {
   constexpr std::uint64_t kRecords = 200;
   ASSERT_EQ(request(fmt::format("REGISTER many segment_entries={}", kRecords)), "OK");

@@ -77,7 +77,7 @@ io::Flow<> Scrubber::replace_or_mend(Target target) {
   std::ranges::copy_if(segment.replicas, std::back_inserter(holders),
                        [&](NodeId node) { return node != options_.self && view->is_up(node); });
   const replication::HolderCheck check{shard_.loop, shard_.transport, {key, segment.base, segment.end, segment.hash},
-                                       holders,     view->version(),  segment.bytes};
+                                       holders,     view->version(),  /*is_listed=*/true};
   const OtherHolders others = co_await replication::check_holders(check);
   if (damaged_.contains(key)) damaged_[key].others = others;
   replication::Mending mended;
