@@ -15,7 +15,6 @@ import signal
 import subprocess
 import sys
 import threading
-from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 import apache_kafka
@@ -101,10 +100,9 @@ class Client:
     language: str
     command: str  # in the folder of the language
     variants: tuple[str, ...] = ("",)  # it runs once for each, as $VARIANT
-    alone: bool = False  # each variant on a cluster of its own: it adds users, or looks at all topics
     beside_kafka: bool = False  # with one more node of Apache Kafka, at $KAFKA
     library: bool = False  # it has the CHECKS
-    settings: Settings = Settings()  # of its cluster, if it is alone
+    settings: Settings = Settings()  # of its cluster
     patience: int = 600  # seconds for all checks of one variant
 
     def languages(self) -> list[str]:
@@ -116,7 +114,7 @@ CLIENTS = {
     "java-3": Client("java-3", "java -cp jars/* Checks.java", library=True),
     **{name: Client(name, "java -cp jars/* OldClient.java") for name in OLD_JAVA},
     "admin-ui": Client("java", "java -cp jars/* AdminUi.java"),
-    "ansible": Client("ansible", "venv/bin/python manage.py", alone=True),
+    "ansible": Client("ansible", "venv/bin/python manage.py"),
     "streams": Client("streams", "java -cp jars/* WordCount.java"),
     "connect": Client("connect", "java -cp jars/* CopyFile.java"),
     "franz-go": Client("go", "bin/franz", library=True),
@@ -140,24 +138,24 @@ CLIENTS = {
     "streams-eos": Client("streams-eos", f"{PYTHON} ../python/exactly_once.py"),
     "flink": Client("flink", f"{PYTHON} ../python/exactly_once.py"),
     **{name: Client("changelogs", "venv/bin/python restore.py") for name in ("quix", "faust")},
-    "quotas": Client("tools", f"{PYTHON} quotas.py", alone=True),
+    "quotas": Client("tools", f"{PYTHON} quotas.py"),
     "compaction-tester": Client("tools", f"{PYTHON} ../python/compaction_tester.py"),
-    "franz-go-kills": Client("franz-go-suite", "python3 franz_suite.py", alone=True),
-    "franz-go-suite": Client("franz-go-suite", "python3 franz_suite.py", alone=True),
+    "franz-go-kills": Client("franz-go-suite", "python3 franz_suite.py"),
+    "franz-go-suite": Client("franz-go-suite", "python3 franz_suite.py"),
     "kafka-go-suite": Client("kafka-go-suite", "unshare --net --map-root-user python3 kafka_go_suite.py", patience=1800),
     "apicurio": Client("registry", "venv/bin/python apicurio.py"),
     "clickhouse": Client("clickhouse", "venv/bin/python engine.py"),
-    "librdkafka-suite": Client("librdkafka", "python3 suite.py", variants=("classic", "consumer", "share"), alone=True,
+    "librdkafka-suite": Client("librdkafka", "python3 suite.py", variants=("classic", "consumer", "share"),
                                settings=Settings(partitions=4, racks=True), patience=3600),
-    "librdkafka-noautocreate": Client("librdkafka", "python3 suite.py", variants=("classic", "consumer"), alone=True,
+    "librdkafka-noautocreate": Client("librdkafka", "python3 suite.py", variants=("classic", "consumer"),
                                       settings=Settings(partitions=4, creates_topics=False)),
-    "tools": Client("tools", "python3 commands.py", alone=True),
-    "from-kafka": Client("from-kafka", f"{PYTHON} from_kafka.py", alone=True, patience=1800),
-    "from-kafka-2.8": Client("kafka-2.8", f"{PYTHON} from_old_kafka.py", alone=True),
-    "from-kafka-3.9": Client("kafka-3.9", f"{PYTHON} from_old_kafka.py", alone=True),
+    "tools": Client("tools", "python3 commands.py"),
+    "from-kafka": Client("from-kafka", f"{PYTHON} from_kafka.py", patience=1800),
+    "from-kafka-2.8": Client("kafka-2.8", f"{PYTHON} from_old_kafka.py"),
+    "from-kafka-3.9": Client("kafka-3.9", f"{PYTHON} from_old_kafka.py"),
     "oauth": Client("oauth", "/usr/bin/python3 -B run.py", variants=("provider", "kafka")),
     "keycloak": Client("keycloak", "/usr/bin/python3 -B run.py", variants=("keycloak",), patience=900),
-    "mirror-maker": Client("mirror", "python3 move.py", alone=True, beside_kafka=True),
+    "mirror-maker": Client("mirror", "python3 move.py", beside_kafka=True),
 }
 
 # The clients whose programs can log in.
@@ -233,9 +231,8 @@ def environment_for(cluster: Cluster, bootstrap: str) -> dict[str, str]:
     return inherited | cluster.environment() | {"BOOTSTRAP": bootstrap, "DOCS": str(ROOT / "docs"), "PYTHONPATH": modules}
 
 
-@functools.cache
 def make_compacted(cluster: Cluster, bootstrap: str, directory: pathlib.Path) -> str:
-    """The offsets that are left in the topic `compacted`, which all libraries read."""
+    """The offsets that are left in the topic `compacted`, which a library reads."""
     done = subprocess.run([PYTHON, "make_compacted.py"], cwd=prepare("python", directory), env=environment_for(cluster, bootstrap),
                           capture_output=True, text=True, check=False)
     if done.returncode != 0:
@@ -243,8 +240,8 @@ def make_compacted(cluster: Cluster, bootstrap: str, directory: pathlib.Path) ->
     return done.stdout.strip()
 
 
-def run(name: str, variants: Sequence[str], cluster: Cluster, bootstrap: str, chosen: argparse.Namespace) -> bool:
-    """Whether all checks of a client have passed."""
+def run(name: str, variant: str, cluster: Cluster, bootstrap: str, chosen: argparse.Namespace) -> bool:
+    """Whether all checks of this variant of a client have passed."""
     client = CLIENTS[name]
     folder = prepare(client.language, chosen.directory)
     if subprocess.run(LANGUAGES[client.language].build.split(), cwd=folder, check=False).returncode != 0:
@@ -256,21 +253,21 @@ def run(name: str, variants: Sequence[str], cluster: Cluster, bootstrap: str, ch
     with contextlib.ExitStack() as others:
         if client.beside_kafka:
             environment["KAFKA"] = others.enter_context(running(KafkaNode(chosen.directory), keep=lambda: not passed))
-        for variant in variants:
-            passed &= run_program(f"{name} {variant}".strip(), [*client.command.split(), *(chosen.check or [])], folder,
-                                  environment | {"VARIANT": variant}, cluster, client.patience)
-            cluster.heal()
+        passed = run_program(f"{name} {variant}".strip(), [*client.command.split(), *(chosen.check or [])], folder,
+                             environment | {"VARIANT": variant}, cluster, client.patience)
+        cluster.heal()
     return passed
 
 
-def run_on_new_cluster(variants: Mapping[str, Sequence[str]], settings: Settings, chosen: argparse.Namespace) -> set[str]:
-    """Runs these variants of each client, and gives the clients that have failed."""
+def run_on_new_cluster(name: str, variant: str, chosen: argparse.Namespace) -> bool:
+    """As run(). Most clients kill nodes, and a cluster would distrust those for minutes if it had to serve the next client, too."""
+    settings = CLIENTS[name].settings
     cluster: Cluster = (KafkaNode(chosen.directory, settings) if chosen.against == "kafka" else
                         WalrusCluster(chosen.directory, chosen.walrusd, chosen.login, chosen.segment_entries, settings))
-    failed: set[str] = set()
-    with running(cluster, keep=lambda: bool(failed)) as bootstrap:
-        failed.update(name for name in variants if not run(name, variants[name], cluster, bootstrap, chosen))
-    return failed
+    passed = False
+    with running(cluster, keep=lambda: not passed) as bootstrap:
+        passed = run(name, variant, cluster, bootstrap, chosen)
+    return passed
 
 
 def run_all(names: list[str], chosen: argparse.Namespace) -> int:
@@ -284,12 +281,9 @@ def run_all(names: list[str], chosen: argparse.Namespace) -> int:
             results[name] = "skipped"
     ready = {name: variants for name in names if name not in results
              and (variants := [each for each in CLIENTS[name].variants if each in (chosen.variant or [each])])}
-    together = {name: ready[name] for name in ready if not CLIENTS[name].alone}
-    failed = run_on_new_cluster(together, Settings(), chosen) if together else set()
-    for name in ready:
-        for variant in ready[name] if CLIENTS[name].alone else []:
-            failed |= run_on_new_cluster({name: [variant]}, CLIENTS[name].settings, chosen)
-        results[name] = "failed" if name in failed else "passed"
+    for name, variants in ready.items():
+        outcomes = [run_on_new_cluster(name, variant, chosen) for variant in variants]
+        results[name] = "passed" if all(outcomes) else "failed"
     listed = {result: [name for name in results if results[name] == result] for result in ("passed", "failed", "skipped")}
     for result, clients in listed.items():
         if clients:
