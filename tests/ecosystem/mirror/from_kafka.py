@@ -24,9 +24,9 @@ PARTITIONS = 3
 os.environ["JDK_JAVA_OPTIONS"] = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"  # six JVMs at a time
 
 
-def cli(*words):
+def cli(*words, statuses=(0,)):
     done = subprocess.run([os.environ["WALRUS_CLI"], *words], capture_output=True, text=True, stdin=subprocess.DEVNULL)
-    assert done.returncode == 0, f"{words}: {done.stdout}{done.stderr}"
+    assert done.returncode in statuses, f"{words}: {done.stdout}{done.stderr}"
     return done.stdout
 
 
@@ -41,7 +41,8 @@ def follow(heading):
 
 
 def mirrored():
-    return {topic["name"]: topic for topic in json.loads(cli("mirror", "status", "--json"))["mirrors"][0]["topics"]}
+    status = json.loads(cli("mirror", "status", "--json", statuses=(0, 1)))  # 1: the mirror fails, as some checks want
+    return {topic["name"]: topic for topic in status["mirrors"][0]["topics"]}
 
 
 def java(name, jars, *arguments, at=None):
@@ -85,8 +86,9 @@ def write_under_kills():
     copier = java("copier", "tools", "org.apache.kafka.tools.TransactionalMessageCopier", "--broker-list", kafka.address, "--input-topic",
                   "copier-in", "--input-partition", -1, "--output-topic", "copier-out", "--transactional-id", "copier", "--consumer-group",
                   "copier", "--transaction-size", 20, "--enable-random-aborts", "--group-mode", "--use-group-metadata")
+    # The tester takes a pause of Kafka's for the end of its topics, so it sleeps through the kills before it reads them.
     tester = java("tester", "tools", "org.apache.kafka.tools.LogCompactionTester", "--bootstrap-server", kafka.address, "--topics", 3,
-                  "--messages", 100_000, "--duplicates", 10, "--percent-deletes", 10, "--compression-type", "lz4", "--sleep", 30)
+                  "--messages", 100_000, "--duplicates", 10, "--percent-deletes", 10, "--compression-type", "lz4", "--sleep", 150)
     for number in (1, 2, 3):
         ask_runner(f"kill-node {number}")
         time.sleep(3)  # each side also fails alone
@@ -135,7 +137,7 @@ def lose_records_at_the_source():
     cli("mirror", "resume", "old")
     eventually("stopped", lambda: sorted(name for name, topic in mirrored().items() if topic["state"] == "stopped"),
                ["outrun", "recreated", "truncated"])
-    print(cli("mirror", "status"), end="")
+    print(cli("mirror", "status", statuses=(1,)), end="")
     for topic, reason, count in (("truncated", "ends at offset 10", 20), ("recreated", "created again", 10), ("outrun", "10 to 29", 10)):
         same(topic, (reason in mirrored()[topic]["problem"], len(read(WALRUS, topic, 1))), (True, count))
     cli("mirror", "skip", "outrun")
