@@ -5,7 +5,7 @@
 
 namespace walrus {
 
-/// For example "0.4.0", or "0.4.0-dev" before that release.
+/// "X.Y.Z" for a release, and "X.Y.Z-dev" for any other build.
 std::string software_version();
 
 }  // namespace walrus
