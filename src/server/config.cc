@@ -255,10 +255,8 @@ Status read_restore_flags(const CommandLine& line, Config& config) {
   if (!config.bucket.location.empty() && config.bucket.location != *location) {
     return wrong("--restore-from and --bucket differ: a restored cluster reads its records from its bucket");
   }
-  if (line.force_new_cluster || line.flags.contains("join")) {
-    return wrong(
-        "--restore-from begins a new cluster, which the other nodes join without it: give it to one node only, and "
-        "there without --join or --force-new-cluster");
+  if (line.force_new_cluster) {
+    return wrong("--restore-from and --force-new-cluster each begin a new cluster: give only one of them");
   }
   const auto at_ms = protocol::parse_typed_time(line.restore_at);
   if (!at_ms) return wrong("--at: " + at_ms.error().detail);

@@ -168,7 +168,9 @@ int main(int argc, char** argv) {
     log::warn("--dev: all records are deleted when this node stops; --data-dir keeps them");
   }
   if (const Status restored = config.restore ? server::restore_node(config) : Status(); !restored) {
-    return refuse_start(config, ExitCode::kEnvironment, "nothing was restored: " + restored.error().detail);
+    const ExitCode code =
+        restored.error().code == ErrorCode::kIdentityRefused ? ExitCode::kIdentity : ExitCode::kEnvironment;
+    return refuse_start(config, code, "nothing was restored: " + restored.error().detail);
   }
   if (const Status finished = server::check_no_unfinished_restore(config); !finished) {
     const std::string also = restore_variable ? " and unset " + *restore_variable : "";

@@ -18,6 +18,7 @@
 #include "net/tcp_acceptor.h"
 #include "server/identity.h"
 #include "server/intended_restore.h"
+#include "server/running_cluster.h"
 
 namespace walrus::server {
 namespace {
@@ -44,6 +45,18 @@ bool was_in_a_cluster(io::Disk& disk, const Config& config) {
   const Result<Identity> identity =
       parse_identity(disk.read_file(state_path(config.node_directory(), StateFile::kIdentity)).value_or(""));
   return identity ? !identity->cluster_id.is_nil() : disk.list(config.node_directory() + "/raft").has_value();
+}
+
+/// A restored node that has lost its disk, and still has its flags, must not begin a second cluster beside its own.
+Status check_no_running_cluster(const Config& config) {
+  WALRUS_ASSIGN(const std::optional<std::string> address, find_running_cluster(config));
+  if (!address) return {};
+  return fail(ErrorCode::kIdentityRefused,
+              fmt::format("a cluster is running at {}, which --join names. Each node with --restore-from begins a "
+                          "cluster of its own. To join the running one, for example after the loss of a disk, remove "
+                          "{}, and start with --bucket in place of --restore-from. To replace it, stop all its nodes "
+                          "first. For a drill beside it, take its addresses out of the settings",
+                          *address, unfinished_directory(config)));
 }
 
 Status fill_directory(io::Disk& disk, const std::string& directory, const Config& config) {
@@ -103,8 +116,9 @@ Status restore_node(const Config& config) {
     return fail(ErrorCode::kRefused, directory + " is not empty: a restore needs a new --data-dir");
   }
   WALRUS_TRY(check_restore_variables(*config.restore, process_environment()));
+  WALRUS_TRY(check_no_running_cluster(config));
   if (!config.join.empty()) {
-    log::warn("--restore-from begins a new cluster, and does not join {}: start all other nodes without --restore-from",
+    log::info("--restore-from begins a new cluster, and does not join {}: start all other nodes without --restore-from",
               fmt::join(config.join, ", "));
   }
   WALRUS_ASSIGN(const auto lock, disk.lock(state_path(unfinished, StateFile::kLock)));

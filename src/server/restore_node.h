@@ -14,6 +14,7 @@ namespace walrus::server {
 /// cannot be written.
 void mark_restore(const Config& config);
 
+/// kIdentityRefused if a cluster is running at an address of --join.
 Status restore_node(const Config& config);
 
 /// kRefused if a restore into this data directory has failed or was interrupted, and the node would now start empty. A

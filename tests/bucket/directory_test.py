@@ -113,6 +113,27 @@ class DirectoryTest(DirectoryCase):
         self.assertIn("start all other nodes without --restore-from", self.log(first))
         self.assertIn("Each node with --restore-from begins a cluster of its own", self.refusal("--node-id", "2", *flags))
 
+    def test_a_restored_node_that_loses_its_disk_does_not_restore_beside_its_cluster(self):
+        shutil.copytree(GOLDEN / "level_5", self.bucket, dirs_exist_ok=True)
+        nodes = [self.node(number) for number in (1, 2, 3)]
+        first, join = nodes[0], ["--join", ",".join(f"127.0.0.1:{node.raft_port}" for node in nodes)]
+        for node in nodes[1:]:
+            self.await_log(self.launch(node, "--bucket", self.bucket, *join), "not part of a cluster yet")
+        self.await_log(self.launch(first, "--restore-from", self.bucket, *join), "Kafka clients can connect")
+        slowly(lambda: all(node.metrics().get("voters") == 3 for node in nodes), "the others have joined")
+        self.cli(first, "bucket", "checkpoint")
+        self.cli(first, "status", "--wait", "60")  # until then the first node has the only replica of the open segments
+        timelines = sorted(self.bucket.iterdir())
+        self.lose(first)
+        self.await_exit(self.launch(first, "--restore-from", self.bucket, *join), 4)
+        self.assertIn(f"remove {self.folder}/restoring_1, and start with --bucket", self.log(first))
+        self.assertEqual(sorted(self.bucket.iterdir()), timelines)
+        (self.folder / "restoring_1").rmdir()
+        self.again(first, "--bucket", self.bucket, *join)
+        self.cli(first, "status", "--wait", "60")
+        self.assertEqual(first.metrics()["voters"], 3)
+        self.assertEqual(Client([first]).values("t"), list(range(25)))
+
     def test_check_finds_damaged_missing_and_foreign_objects(self):
         node = self.node(1)
         self.assertIn("no checkpoint", self.refusal("--restore-from", self.bucket))

@@ -160,7 +160,7 @@ class ForkTest(DirectoryCase):
         for name in "WALRUS_RESTORE_FROM", "WALRUS_RESTORE_FORM":
             self.assertIn(f"and unset {name}", self.expect_failed_restore("--data-dir", self.folder, **{name: self.bucket}))
         self.expect_failed_restore("--data-dir", self.folder, "restore", self.bucket)
-        self.expect_failed_restore("--data-dir", self.folder, "--restore-from", self.bucket, "--join", "127.0.0.1:1")
+        self.expect_failed_restore("--data-dir", self.folder, "--restore-from", self.bucket, "--force-new-cluster")
         for name in "WALRUS_AT", "WALRUS_TIMELINE", "WALRUS_DRILL":
             said = self.expect_failed_restore("--data-dir", self.folder, "--restore-from", self.bucket, **{name: "1"})
             self.assertIn(f"{name} has no effect", said)
