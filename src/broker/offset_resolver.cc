@@ -1,6 +1,9 @@
 #include "broker/offset_resolver.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "broker/read_partition.h"
 
 namespace walrus::broker {
 
@@ -29,6 +32,13 @@ void resolve_time(const QueueContext& context, const metadata::PartitionInfo& pa
   context.leader.find_time(partition, timestamp_ms, std::move(done));
 }
 
+/// A search by time also finds the records that were trimmed from a segment that stays.
+storage::OffsetDone not_before(Offset start, storage::OffsetDone done) {
+  return [start, done = std::move(done)](const Result<Offset>& found) mutable {
+    done(found ? Result<Offset>(std::max(*found, start)) : found);
+  };
+}
+
 }  // namespace
 
 void resolve_offset(const QueueContext& context, const metadata::PartitionInfo& partition, Position position,
@@ -41,7 +51,8 @@ void resolve_offset(const QueueContext& context, const metadata::PartitionInfo& 
     case Position::Kind::kLatest:
       return context.leader.find_end(partition, isolation, std::move(done));
     case Position::Kind::kTime:
-      return resolve_time(context, partition, 0, static_cast<std::int64_t>(position.value), std::move(done));
+      return resolve_time(context, partition, 0, static_cast<std::int64_t>(position.value),
+                          not_before(partition_start(partition), std::move(done)));
   }
 }
 

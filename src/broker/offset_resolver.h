@@ -10,7 +10,8 @@
 
 namespace walrus::broker {
 
-/// A time stands for the first record that is not older, or the end. `done` may run before the call returns.
+/// A time stands for the first record that is not older, or the end. If that record was deleted, it stands for the
+/// partition's start. `done` may run before the call returns.
 void resolve_offset(const QueueContext& context, const metadata::PartitionInfo& partition, protocol::Position position,
                     Isolation isolation, storage::OffsetDone done);
 

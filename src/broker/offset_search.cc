@@ -28,7 +28,7 @@ Found found_at(const metadata::PartitionInfo& partition, Offset offset, std::int
       .offset = offset, .timestamp_ms = timestamp_ms, .epoch = partition.leader_epoch(*partition.segment_at(offset))};
 }
 
-/// A step that gives the position's offset, which may lie before the partition's start.
+/// A step that gives the position's offset.
 auto offset_of(const QueueContext& context, const metadata::PartitionInfo& partition, protocol::Position position,
                Isolation isolation) {
   return io::completion<Result<Offset>>([&context, &partition, position, isolation](auto done) {
@@ -60,7 +60,6 @@ io::Flow<Result<Found>> search_time(const QueueContext& context, const metadata:
                                     std::int64_t timestamp_ms, Isolation isolation) {
   const protocol::Position time{.kind = PositionKind::kTime, .value = static_cast<std::uint64_t>(timestamp_ms)};
   WALRUS_CO_ASSIGN(Offset next, co_await offset_of(context, partition, time, isolation));
-  next = std::max(next, partition_start(partition));
   for (std::size_t bytes = 1;; bytes = kScanBytes) {
     const Offset from = next;
     WALRUS_CO_ASSIGN(const leader::TailRead read, co_await io::completion<Result<leader::TailRead>>([&](auto done) {

@@ -172,6 +172,21 @@ TEST_F(FetchTest, FindsTheFirstRecordThatIsNotOlder) {
   }
 }
 
+TEST_F(FetchTest, FromTheTimeOfATrimmedRecordBeginsAtTheStart) {
+  const auto topic = create("logs");
+  put_numbers(0, 5);
+  metadata::Command trim;
+  trim.mutable_trim_topic()->set_topic_id(topic->id.value());
+  trim.mutable_trim_topic()->set_before(3);
+  trim.mutable_trim_topic()->set_exact(true);
+  ASSERT_TRUE(cluster_.apply(trim).status);
+  run();
+  ASSERT_EQ(cluster_.view()->find_partition("logs")->start(), Offset(3));
+  const auto slot = fetch(2, "logs", {.from = {Kind::kTime, 1}});
+  settle();
+  EXPECT_EQ(fetched(slot).first, 3u);
+}
+
 TEST_F(FetchTest, OfAnUnknownTopicIsRefused) {
   const auto slot = fetch(1, "nothing", {});
   settle();
