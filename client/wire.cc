@@ -36,6 +36,11 @@ Reply::Kind kind_of(protocol::Reply::Kind kind) {
   return Reply::Kind::kError;
 }
 
+/// The errors with which a node answers the first request of a connection that it does not take.
+bool refuses_connection(std::string_view error) {
+  return error.ends_with("too many connections") || error.ends_with("this port takes TLS connections only");
+}
+
 }  // namespace
 
 Connection::Wire::Wire(Options options) : options_(std::move(options)), decoder_(kMaxReplyBytes) {}
@@ -56,7 +61,7 @@ void Connection::Wire::close() {
   decoder_ = protocol::FrameDecoder(kMaxReplyBytes);
   renewal_.reset();
   broken_.reset();
-  silent_ = false;
+  refused_ = silent_ = false;
 }
 
 void Connection::Wire::leave() {
@@ -115,7 +120,10 @@ Result<std::unique_ptr<Stream>> Connection::Wire::open(const Endpoint& endpoint)
 }
 
 Result<void> Connection::Wire::ensure_connected() {
-  if (stream_ && sent_ == answered_ && out_sent_ == 0 && !broken_ && stream_->has_gone()) stream_.reset();
+  if (stream_ && sent_ == answered_ && out_sent_ == 0 && !broken_ && (refused_ || stream_->has_gone())) {
+    stream_.reset();
+    refused_ = false;
+  }
   if (stream_ || broken_) return {};
   if (auto usable = check_options(options_.endpoints, options_.max_frame_bytes); !usable) {
     close();
@@ -199,6 +207,7 @@ std::optional<Reply> Connection::Wire::take_received() {
     return std::nullopt;
   }
   in_taken_ = in_.size() - rest.size();
+  if (reply->kind == protocol::Reply::Kind::kError && refuses_connection(reply->payload)) refused_ = true;
   if (renewal_ == answered_++) {
     renewal_.reset();
     if (reply->kind == protocol::Reply::Kind::kError) token_.clear();  // the old login lasts until it expires

@@ -86,7 +86,8 @@ class Connection::Wire {
   std::optional<std::uint64_t> renewal_;  // the number of requests before an AUTH in flight
 
   std::optional<Error> broken_;
-  bool silent_ = false;  // we closed the connection because the server was silent: the next address is tried first
+  bool refused_ = false;  // the server has refused this connection, and is about to close it
+  bool silent_ = false;   // we closed the connection because the server was silent: the next address is tried first
 };
 
 }  // namespace walrus::client

@@ -158,6 +158,21 @@ TEST(Connection, AConnectionThatDiedWhileIdleIsReplacedBeforeAnythingIsSent) {
   EXPECT_THAT(server.records("logs"), ElementsAre("before", "after"));
 }
 
+TEST(Connection, ARefusedConnectionIsReplacedEvenBeforeTheServerHasClosedIt) {
+  for (const std::string refusal :
+       {"overloaded: too many connections", "not allowed: this port takes TLS connections only"}) {
+    FakeServer server;
+    server.set_script([&](auto) { return Action{Action::Kind::kAnswer, "ERR " + refusal}; });
+    Connection connection(reaching(server.address()));
+    for (int request = 0; request < 2; ++request) {
+      const auto reply = connection.call("TOPICS");
+      ASSERT_TRUE(reply);
+      EXPECT_EQ(reply->payload, refusal);
+    }
+    EXPECT_EQ(server.connections(), 2U) << refusal;
+  }
+}
+
 TEST(Connection, NothingMoreIsSentOnceTheServerHasClosed) {
   FakeServer server;
   server.set_script([](auto) { return Action{Action::Kind::kSilence}; });
