@@ -193,7 +193,11 @@ Status keep_trimmed(Snapshot& content, const metadata::View& view) {
   bool any = false;
   for (Snapshot::Topic& then : *content.mutable_topics()) {
     const metadata::PartitionPtr now = view.find_partition(PartitionId(then.id()));
-    if (!now) return needs_new_name("another topic has its name now");
+    if (!now) {
+      return needs_new_name("another topic has its name now",
+                            ". To bring back trimmed records of the present topic, give --at a time after it was "
+                            "created or restored, and before they were deleted");
+    }
     if (now->cleaning != metadata::never_cleaned()) {
       return needs_new_name("it is compacted, and deleted keys could come back", " and --with-later-records");
     }
