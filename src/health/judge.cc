@@ -81,8 +81,8 @@ bool is_in_other_cluster(const NodeFacts& node, const NodeFacts& member) {
 Finding other_cluster(const NodeFacts& node, const NodeFacts& member) {
   if (node.cluster_id != member.cluster_id) {
     return {kind("other_cluster"), fmt::format("node {} belongs to another cluster", node.id),
-            "Check the addresses. A node that starts without its volume and without --join founds a cluster: stop it, "
-            "and mount the volume."};
+            "Check the addresses. A node that starts without its volume founds a cluster if it lacks --join, or has "
+            "--restore-from: stop it, and mount the volume or let it join."};
   }
   const auto name = [](const NodeFacts& one) {
     return one.test_copy.empty() ? "the original" : "the test copy " + one.test_copy;

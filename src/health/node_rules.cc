@@ -127,6 +127,23 @@ void check_logins(const NodeFacts& node, Findings& findings) {
   }
 }
 
+void check_outside_nodes(const NodeFacts& node, Findings& findings) {
+  if (node.unjoined_nodes > 0) {
+    findings.push_back(
+        {kind("not_voting"),
+         fmt::format("the cluster has just begun, and waits for {} of --join", counted(node.unjoined_nodes, "node")),
+         "That takes a moment. Until then, new records have fewer replicas."});
+  }
+  if (!node.foreign_caller.empty()) {
+    findings.push_back(
+        {kind("foreign_caller"),
+         fmt::format("another cluster, with a node at {}, expects one of its members at the address of node {}",
+                     node.foreign_caller, node.id),
+         "Clients may write to both. Stop the nodes that are left from before a restore, or this node if it has begun "
+         "a cluster after the loss of its disk. What clients wrote to either cluster is only there."});
+  }
+}
+
 void check_background_work(const NodeFacts& node, Findings& findings) {
   const NodeFacts::Scrub& scrub = node.scrub;
   if (scrub.follows_damage) {
@@ -172,6 +189,7 @@ void check_node(const NodeFacts& node, bool is_left_out, const AbsentNodes& abse
                               "that its volume is mounted. A new cluster waits for all nodes in --join."});
   }
   add_reported(problems, fmt::format("node {}: ", node.id), findings);
+  check_outside_nodes(node, findings);
   check_disk(node, findings);
   check_memory(node, findings);
   for (const CertificateExpiry& certificate : node.certificates) check_certificate(node, certificate, findings);

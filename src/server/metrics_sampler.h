@@ -5,6 +5,7 @@
 
 #include "io/posix_disk.h"
 #include "server/local_risks.h"
+#include "server/outside_nodes.h"
 #include "server/shard_thread.h"
 #include "stats/disk_growth.h"
 #include "stats/health_scan.h"
@@ -16,8 +17,13 @@ class MetricsSampler {
  public:
   /// The references outlive the sampler. `stored_partitions` is the number of partitions in the data directory's
   /// metadata.
-  MetricsSampler(io::Loop& loop, io::PosixDisk& disk, const ThreadContext& context, std::size_t stored_partitions)
-      : loop_(loop), disk_(disk), context_(context), stored_partitions_(stored_partitions) {}
+  MetricsSampler(io::Loop& loop, io::PosixDisk& disk, const ThreadContext& context, const OutsideNodes& outside_nodes,
+                 std::size_t stored_partitions)
+      : loop_(loop),
+        disk_(disk),
+        context_(context),
+        outside_nodes_(outside_nodes),
+        stored_partitions_(stored_partitions) {}
 
   void sample(std::move_only_function<void(stats::NodeMetrics)> done);
 
@@ -28,6 +34,7 @@ class MetricsSampler {
   io::Loop& loop_;
   io::PosixDisk& disk_;
   const ThreadContext& context_;
+  const OutsideNodes& outside_nodes_;
   const std::size_t stored_partitions_;
   const io::TimePoint started_ = loop_.now();
   const std::int64_t started_ms_ = loop_.wall_ms();

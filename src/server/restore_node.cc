@@ -49,14 +49,23 @@ bool was_in_a_cluster(io::Disk& disk, const Config& config) {
 
 /// A restored node that has lost its disk, and still has its flags, must not begin a second cluster beside its own.
 Status check_no_running_cluster(const Config& config) {
-  WALRUS_ASSIGN(const std::optional<std::string> address, find_running_cluster(config));
-  if (!address) return {};
+  WALRUS_ASSIGN(const std::optional<RunningNode> node, find_running_cluster(config));
+  if (!node) return {};
+  const std::string found =
+      node->failure.empty()
+          ? fmt::format("a cluster is running at {}, which --join names", node->address)
+          : fmt::format(
+                "a cluster may be running at an address of --join, which accepts connections but cannot be asked "
+                "({}). Check its TLS settings, or take it out of --join if it is no node",
+                node->failure);
+  const char* const or_else = config.restore->drill
+                                  ? "If that is the real cluster, take its addresses out of the drill's settings"
+                                  : "To replace that cluster, stop all its nodes first";
   return fail(ErrorCode::kIdentityRefused,
-              fmt::format("a cluster is running at {}, which --join names. Each node with --restore-from begins a "
-                          "cluster of its own. To join the running one, for example after the loss of a disk, remove "
-                          "{}, and start with --bucket in place of --restore-from. To replace it, stop all its nodes "
-                          "first. For a drill beside it, take its addresses out of the settings",
-                          *address, unfinished_directory(config)));
+              fmt::format("{}. Each node with --restore-from begins a cluster of its own. {}. To join it instead, for "
+                          "example after the loss of a disk, run `rm -r {}`, and start with --bucket in place of "
+                          "--restore-from",
+                          found, or_else, unfinished_directory(config)));
 }
 
 Status fill_directory(io::Disk& disk, const std::string& directory, const Config& config) {
@@ -141,15 +150,18 @@ Status check_no_unfinished_restore(const Config& config) {
   }
   return fail(
       ErrorCode::kRefused,
-      fmt::format("an earlier restore did not finish, so this node has none of the backup's data: start it with "
-                  "--restore-from again. To start it empty instead, or to join a restored node, remove {}",
-                  *unfinished));
+      fmt::format(
+          "an earlier restore did not finish, so this node has none of the backup's data: start it with "
+          "--restore-from again. To start it empty instead, or to join a restored node, remove the directory {}",
+          *unfinished));
 }
 
-std::string restore_advice(const Config& config) {
-  if (!config.restore) return "";
-  return ". Each node with --restore-from begins a cluster of its own: restore one node, and start the others with "
-         "empty directories and --bucket instead";
+std::string restore_advice(io::Disk& disk, const Config& config) {
+  if (!disk.exists(state_path(config.node_directory(), StateFile::kRestored)).value_or(false)) return "";
+  return ". This node was restored, and may have the only replica of later records. If the other node is left from "
+         "the old cluster, stop that one, and start this one again. Each node with --restore-from begins a cluster of "
+         "its own: if several were restored, keep one, and start the others with empty directories and --bucket. Then "
+         "delete their timelines, which walrus-cli bucket list shows";
 }
 
 }  // namespace walrus::server

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/result.h"
+#include "io/file.h"
 #include "server/config.h"
 
 namespace walrus::server {
@@ -14,14 +15,14 @@ namespace walrus::server {
 /// cannot be written.
 void mark_restore(const Config& config);
 
-/// kIdentityRefused if a cluster is running at an address of --join.
+/// kIdentityRefused if a cluster is running, or may be, at an address of --join.
 Status restore_node(const Config& config);
 
 /// kRefused if a restore into this data directory has failed or was interrupted, and the node would now start empty. A
 /// node that belongs to a cluster already only logs a warning.
 Status check_no_unfinished_restore(const Config& config);
 
-/// What to add to the error of a node that finds another cluster at a join address. Empty without --restore-from.
-std::string restore_advice(const Config& config);
+/// What to add to the error of a node that finds another cluster at a join address. Empty unless it was restored.
+std::string restore_advice(io::Disk& disk, const Config& config);
 
 }  // namespace walrus::server

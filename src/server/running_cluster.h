@@ -9,8 +9,14 @@
 
 namespace walrus::server {
 
-/// An address of --join at which a member of a cluster responds. A node that waits to join is no member, and one that
-/// does not respond within limits::kPeerConnectTimeout counts as stopped. Fails if the TLS files cannot be used.
-Result<std::optional<std::string>> find_running_cluster(const Config& config);
+struct RunningNode {
+  std::string address;
+  std::string failure;  ///< empty: it is a member of a cluster. Otherwise, why the program there could not be asked
+};
+
+/// An address of --join at which a member of a cluster responds, or else one that accepts connections but gives no
+/// answer, as a frozen node or one with other TLS settings does. A node that waits to join is no member. Fails if this
+/// node's TLS files cannot be used.
+Result<std::optional<RunningNode>> find_running_cluster(const Config& config);
 
 }  // namespace walrus::server

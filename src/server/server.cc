@@ -4,7 +4,6 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
-#include <ranges>
 #include <system_error>
 #include <utility>
 
@@ -65,6 +64,7 @@ int Server::run(std::function<Result<Config>()> read_again) {
 // While the node runs.
 
 void Server::on_cluster_id(const Uuid& cluster_id) {
+  if (identity_.cluster_id.is_nil()) outside_nodes_.on_first_cluster();
   identity_.cluster_id = cluster_id;
   if (const Status stored = store_identity(disk_, config_.node_directory(), identity_); !stored) {
     fatal(ExitCode::kStorage, "cannot store the identity: " + stored.error().message());
@@ -88,26 +88,15 @@ void Server::on_refused(const net::PeerRefusal& refusal) {
     const bool joining = identity_.cluster_id.is_nil();  // then MetadataService logs it
     if (!joining && repeated_warnings_.due(reason, loop_.now())) log::warn("{}", reason);
     if (!asked_to_join) return;
-    foreign_join_.emplace(address, reason);
+    outside_nodes_.on_foreign_reply(address, reason);
     check_foreign_join();
   });
 }
 
-/// If another cluster responds at a --join address, the directory or the address is wrong, and this node exits. The
-/// exception is a current or former address of a member: that member was started with an empty directory and without
-/// --join, and this node continues. The members are known once there is a Raft leader.
 void Server::check_foreign_join() {
   if (!ready_logged_) return;
-  const metadata::ViewPtr view = node_->view();
-  for (const auto& [address, reason] : std::exchange(foreign_join_, {})) {
-    const auto lost = std::ranges::find(std::views::values(view->nodes()), address, &metadata::NodeInfo::peer_address);
-    if (lost == std::views::values(view->nodes()).end()) return exit_refused(reason + restore_advice(config_));
-    if (!reported_founders_.insert(address).second) continue;
-    log::error(
-        "node {} has founded a cluster of its own at {}: stop it, and start it again with an empty directory and "
-        "--join {}; what clients wrote to it meanwhile is there only",
-        (*lost).id, address, peer_address_);
-  }
+  const auto reason = outside_nodes_.judge_foreign_replies(*node_->view(), peer_address_);
+  if (reason) exit_refused(*reason + restore_advice(disk_, config_));
 }
 
 void Server::exit_refused(const std::string& reason) {

@@ -12,10 +12,8 @@
 
 #include <expected>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,6 +36,7 @@
 #include "server/last_addresses.h"
 #include "server/metrics_sampler.h"
 #include "server/node_security.h"
+#include "server/outside_nodes.h"
 #include "server/shard_thread.h"
 
 namespace walrus::server {
@@ -120,8 +119,7 @@ class Server {
   std::unique_ptr<CatchUp> catch_up_;      // null until the node is ready
   std::unique_ptr<FirstUser> first_user_;  // null unless the configuration names an administrator
   std::shared_ptr<net::ConnectionCount> connections_ = std::make_shared<net::ConnectionCount>();
-  std::map<std::string, std::string> foreign_join_;  ///< address → reason of the refusal, for check_foreign_join()
-  std::set<std::string> reported_founders_;          ///< addresses that check_foreign_join() has logged
+  OutsideNodes outside_nodes_{loop_, config_};
   io::LogRateLimiter repeated_warnings_;
   std::unique_ptr<ThreadContext> thread_context_;
   std::unique_ptr<MetricsSampler> sampler_;

@@ -129,7 +129,7 @@ Status Server::open_node() {
       .peers = peers,
       .node_loop = loop_});
   thread_context_->self.cluster_id = identity_.cluster_id;
-  sampler_ = std::make_unique<MetricsSampler>(loop_, disk_, *thread_context_,
+  sampler_ = std::make_unique<MetricsSampler>(loop_, disk_, *thread_context_, outside_nodes_,
                                               stored != nullptr ? stored->partition_count() : 0);
   return open_bucket(stored);
 }
@@ -175,6 +175,7 @@ void Server::open_ports() {
                                    [this](const net::PeerIdentity& member) {
                                      node_->metadata().on_member_calls(member.peer_address, member.cluster_id);
                                    },
+                               .on_foreign_call = std::bind_front(&OutsideNodes::on_foreign_call, &outside_nodes_),
                                .tls = security_->certificates().called_by_nodes()});
   const std::size_t client_limit = max_clients(config_.max_connections, disk_.max_open_files(), config_.shards);
   const std::size_t refused = divide_files(disk_.max_open_files(), config_.shards).refused;

@@ -126,13 +126,40 @@ class DirectoryTest(DirectoryCase):
         timelines = sorted(self.bucket.iterdir())
         self.lose(first)
         self.await_exit(self.launch(first, "--restore-from", self.bucket, *join), 4)
-        self.assertIn(f"remove {self.folder}/restoring_1, and start with --bucket", self.log(first))
+        self.assertIn(f"`rm -r {self.folder}/restoring_1`, and start with --bucket", self.log(first))
         self.assertEqual(sorted(self.bucket.iterdir()), timelines)
         (self.folder / "restoring_1").rmdir()
         self.again(first, "--bucket", self.bucket, *join)
         self.cli(first, "status", "--wait", "60")
         self.assertEqual(first.metrics()["voters"], 3)
         self.assertEqual(Client([first]).values("t"), list(range(25)))
+
+    def test_a_restore_is_refused_beside_a_node_that_cannot_be_asked(self):
+        shutil.copytree(GOLDEN / "level_5", self.bucket, dirs_exist_ok=True)
+        self.authority("ca")
+        self.certificate("node", "ca")
+        old = self.start(number=2)
+        flags = ["--restore-from", self.bucket, "--join", f"127.0.0.1:{old.raft_port}"]
+        self.assertIn("cannot be asked", self.refusal(*flags, *self.own("node"), "--tls-ca", self.folder / "ca.crt"))
+        self.freeze(old)
+        self.assertIn("cannot be asked", self.refusal(*flags))
+        self.assertFalse((self.folder / "node_1").exists())
+
+    def test_a_restored_node_warns_of_the_old_cluster_and_blames_it_at_a_restart(self):
+        first, old, _ = nodes = self.start_cluster(3, "--bucket", self.bucket)
+        self.cli(first, "bucket", "checkpoint")
+        self.lose(first, nodes[2])
+        self.stop(old)
+        join = ["--join", f"127.0.0.1:{old.raft_port}"]
+        self.again(first, "--restore-from", self.bucket, *join)
+        self.launch(old, "--bucket", self.bucket)
+        slowly(lambda: f"cluster, with a node at 127.0.0.1:{old.raft_port}," in self.try_cli(first, "status").stdout, "the warning")
+        self.stop(first)
+        self.await_exit(self.launch(first, "--bucket", self.bucket, *join), 4)
+        self.assertIn("left from the old cluster, stop that one", self.log(first))
+        self.stop(old)
+        self.again(first, "--bucket", self.bucket, *join)
+        self.assertIn("All is well.", self.cli(first, "status", "--wait", "60"))
 
     def test_check_finds_damaged_missing_and_foreign_objects(self):
         node = self.node(1)

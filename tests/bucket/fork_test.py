@@ -122,7 +122,7 @@ class ForkTest(DirectoryCase):
     def test_after_a_failed_restore_the_node_starts_empty_only_when_that_is_given_up(self):
         self.assertIn("the bucket has no checkpoint", self.refusal("--restore-from", self.bucket))
         for flags in (), ("--bucket", self.bucket), ("--node-id", "2"), ("--join", f"127.0.0.1:{self.node(2).kafka_port}"):
-            self.assertIn(f"remove {self.folder}/restoring_1", self.refusal(*flags))
+            self.assertIn(f"remove the directory {self.folder}/restoring_1", self.refusal(*flags))
         self.assertEqual([*self.folder.glob("node_*"), *self.bucket.iterdir()], [])
         unfinished = (self.folder / "restoring_1").rename(self.folder / "aside")
         node = self.start("--bucket", self.bucket)

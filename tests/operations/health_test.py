@@ -44,6 +44,15 @@ class Health(NodeCase):
             sparse.truncate(11 << 30)
         until(lambda: "node 1 has 11264 MiB in quarantine/" in self.cli(node, "status"), "the quarantine is measured again")
 
+    def test_a_new_cluster_waits_some_seconds_for_the_nodes_of_its_join_list(self):
+        first, second = self.node(1), self.node(2)
+        # The second node responds at two addresses, so a third one seems to be on its way.
+        join = f"127.0.0.1:{first.raft_port},127.0.0.1:{second.raft_port},localhost:{second.raft_port}"
+        for node in second, first:
+            self.launch(node, "--shards", "1", "--join", join)
+        until(lambda: "waits for 1 node of --join" in self.try_cli(second, "status").stdout, "the finding")
+        self.assertNotIn("--join", self.cli(second, "status", "--wait", "60"))
+
     def test_tolerance_follows_voters_and_replicas(self):
         first, second = self.start_cluster(2, "--shards", "1")
         self.cli(first, "topic", "create", "orders")

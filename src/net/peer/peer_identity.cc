@@ -10,6 +10,8 @@
 namespace walrus::net {
 namespace {
 
+constexpr std::string_view kWaitsToJoin = "is not part of a cluster yet";
+
 /// The id as a hello carries it, and back.
 Uuid disguised(const Uuid& cluster_id, std::string_view test_copy) {
   return test_copy.empty() || cluster_id.is_nil() ? cluster_id : Uuid(~cluster_id.high(), ~cluster_id.low());
@@ -90,7 +92,7 @@ Status check_introduction(const PeerIdentity& self, const PeerIntroduction& intr
                             caller.cluster_id, self.node_id, self.cluster_id));
   }
   if (self.cluster_id.is_nil() && !introduction.guest()) {
-    return fail(ErrorCode::kUnavailable, fmt::format("node {} is not part of a cluster yet", self.node_id));
+    return fail(ErrorCode::kUnavailable, fmt::format("node {} {}", self.node_id, kWaitsToJoin));
   }
   if (introduction.expected_node != NodeId() && introduction.expected_node != self.node_id) {
     return fail(ErrorCode::kConflict, fmt::format("node {} was expected at this address, but it is node {}",
@@ -134,6 +136,8 @@ Status check_hello_reply(const PeerIdentity& self, NodeId expected_node, const p
   }
   return {};
 }
+
+bool says_it_waits_to_join(const Error& error) { return error.detail.ends_with(kWaitsToJoin); }
 
 bool foreign_cluster(const PeerIdentity& self, const peer::HelloReply& reply) {
   const Uuid theirs = uuid_of_field(reply.cluster_id());

@@ -59,6 +59,9 @@ inline bool is_of_other_copy(const PeerIdentity& self, const peer::HelloReply& r
 /// True when the reply comes from a member of another cluster than ours.
 bool foreign_cluster(const PeerIdentity& self, const peer::HelloReply& reply);
 
+/// True for the error of a call that a node has refused because it is part of no cluster yet.
+bool says_it_waits_to_join(const Error& error);
+
 /// 16 bytes, big-endian; empty for nil. The reverse gives nil for anything other than 16 bytes.
 std::string uuid_field(const Uuid& id);
 Uuid uuid_of_field(std::string_view bytes);

@@ -1,0 +1,50 @@
+// What a node knows of nodes outside its cluster: those of --join that have yet to join it, and those of another
+// cluster. Node loop only.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "io/loop.h"
+#include "metadata/state/view.h"
+#include "net/peer/peer_identity.h"
+#include "server/config.h"
+
+namespace walrus::server {
+
+class OutsideNodes {
+ public:
+  /// The references outlive the object.
+  OutsideNodes(io::Loop& loop, const Config& config) : loop_(loop), config_(config) {}
+
+  /// This node has started with an empty directory, and is part of a cluster now.
+  void on_first_cluster();
+  /// How many nodes of --join are no members yet, if this node has just begun the cluster for them.
+  std::size_t count_unjoined(const metadata::View& view) const;
+
+  /// A node of another cluster has called this address, where it expects a member of its own.
+  void on_foreign_call(const net::PeerIdentity& caller);
+  /// The internal address of the node that has lately done so; empty if there is none.
+  std::string foreign_caller() const;
+
+  /// Another cluster has responded at an address of --join.
+  void on_foreign_reply(std::string address, std::string reason);
+  /// Judges those replies, and returns why this node must exit: its directory or the address is wrong. The exception is
+  /// a current or former address of a member. That member was started with an empty directory and without --join, which
+  /// is logged. REQUIRES: the node knows a Raft leader, so that `view` has all members.
+  std::optional<std::string> judge_foreign_replies(const metadata::View& view, const std::string& own_address);
+
+ private:
+  io::Loop& loop_;
+  const Config& config_;
+  io::TimePoint awaits_joins_until_ = io::TimePoint::min();
+  std::string foreign_caller_;
+  io::TimePoint foreign_call_counts_until_ = io::TimePoint::min();
+  std::map<std::string, std::string> foreign_replies_;  // the reason of the refusal, by address
+  std::set<std::string> reported_founders_;             // addresses
+};
+
+}  // namespace walrus::server
