@@ -26,12 +26,18 @@ ExitStatus print_checkpoint_json(const std::vector<TableRow>& rows, std::string_
 }
 
 ExitStatus print_check_json(const backup::CheckReport& report) {
+  OrderedJson newest_intact = OrderedJson::object();
+  for (const auto& [timeline, name] : report.newest_intact) {
+    newest_intact[backup::timeline_name(timeline)] = backup::time_text(name.time_ms);
+  }
   return print_json({{"checkpoints", report.checkpoints},
                      {"objects", report.objects},
                      {"bytes_read", report.bytes_read},
                      {"unneeded", report.unneeded},
                      {"unknown", report.unknown},
-                     {"faults", report.faults}});
+                     {"faults", report.faults},
+                     {"faulty_checkpoints", report.faulty_checkpoints},
+                     {"newest_intact", newest_intact}});
 }
 
 io::Flow<Result<ExitStatus>> print_checkpoints(object_store::Bucket& bucket, bool as_json) {
@@ -69,6 +75,13 @@ io::Flow<Result<ExitStatus>> print_check(object_store::Bucket& bucket, backup::C
   for (const std::string& fault : report.faults) text += "! " + fault + "\n";
   if (report.faults.empty()) {
     text += options.quick ? "No object is missing.\n" : "Each of these checkpoints can be restored.\n";
+  }
+  if (report.faulty_checkpoints > 0) {
+    text += fmt::format("Checkpoints with a fault: {} of {}.\n", report.faulty_checkpoints, report.checkpoints);
+    for (const auto& [timeline, name] : report.newest_intact) {
+      text += fmt::format("The newest without one in timeline {}: {}\n", backup::timeline_name(timeline),
+                          backup::time_text(name.time_ms));
+    }
   }
   const ExitStatus printed = as_json ? print_check_json(report) : print_text(printable(text));
   co_return report.faults.empty() ? printed : ExitStatus::kRefused;

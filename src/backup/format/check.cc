@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <set>
 
 #include "backup/format/restore.h"
 #include "backup/format/upload_check.h"
@@ -70,8 +71,13 @@ class BucketCheck {
       }
     }
     ++report_.checkpoints;
+    if (faults.empty()) {
+      report_.newest_intact.try_emplace(name.timeline, name);
+    } else {
+      ++report_.faulty_checkpoints;
+    }
     for (const std::string& fault : faults) {
-      if (report_.faults.size() < kMaxListed) {
+      if (report_.faults.size() < kMaxListed && listed_faults_.insert(fault).second) {
         report_.faults.push_back(fmt::format("checkpoint of {}: {}", time_text(name.time_ms), fault));
       }
     }
@@ -81,6 +87,7 @@ class BucketCheck {
   object_store::Bucket& bucket_;
   const CheckOptions options_;
   CheckReport report_;
+  std::set<std::string> listed_faults_;
   UploadCheck::Objects objects_;
   UploadCheck uploads_{bucket_, objects_, !options_.quick};
 };

@@ -2,6 +2,7 @@
 // and intact. The check changes nothing, and may run while a cluster writes.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -20,7 +21,9 @@ struct CheckReport {
   std::uint64_t bytes_read = 0;
   std::uint64_t unneeded = 0;             ///< objects of uploads that are in flight, or that wait for the sweep
   std::vector<std::string> unknown = {};  ///< the first keys that Walrus has not written, and never deletes
-  std::vector<std::string> faults = {};   ///< the first faults found
+  std::vector<std::string> faults = {};   ///< the first faults found, each with the first checkpoint that has it
+  std::uint64_t faulty_checkpoints = 0;
+  std::map<Timeline, CheckpointName> newest_intact = {};
 };
 
 /// Fails if the bucket cannot be read; what is wrong with its content is in the report.

@@ -31,12 +31,19 @@ Result<SharedBytes> part_of(const SharedBytes& object, const Extent& extent) {
 }  // namespace
 
 io::Flow<Status> UploadCheck::check(const metadata::Snapshot& state, std::vector<std::string>& faults) {
+  const auto add_fault = [&faults](const Segment& each) {
+    faults.push_back(fmt::format("topic {} segment {}: {}", each.partition->name(), each.segment->id(),
+                                 each.outcome.error().message()));
+  };
   std::vector<Segment> segments;
   for (const auto& partition : state.topics()) {
     for (const auto& segment : partition.segments()) {
+      if (!segment.has_upload()) continue;
       const Extent index = Extent::index_of(segment.upload());
-      if (segment.has_upload() && checked_.emplace(index.key, index.position).second) {
+      if (checked_.emplace(index.key, index.position).second) {
         segments.push_back({&partition, &segment});
+      } else if (const Status outcome = earlier_outcome(index); !outcome) {
+        add_fault({&partition, &segment, outcome});
       }
     }
   }
@@ -48,12 +55,19 @@ io::Flow<Status> UploadCheck::check(const metadata::Snapshot& state, std::vector
     if (reads_records_) WALRUS_CO_TRY(co_await check_producers(some));
   }
   WALRUS_CO_TRY(co_await check_blocks());
-  for (const auto& [partition, segment, outcome] : segments) {
-    if (outcome) continue;
-    faults.push_back(
-        fmt::format("topic {} segment {}: {}", partition->name(), segment->id(), outcome.error().message()));
+  for (const Segment& each : segments) {
+    if (each.outcome) continue;
+    const Extent index = Extent::index_of(each.segment->upload());
+    damaged_.emplace(Place(index.key, index.position), each.outcome.error());
+    add_fault(each);
   }
   co_return Status();
+}
+
+Status UploadCheck::earlier_outcome(const Extent& extent) const {
+  const auto found = damaged_.find({extent.key, extent.position});
+  if (found == damaged_.end()) return {};
+  return fail(found->second);
 }
 
 io::Flow<Status> UploadCheck::check_indexes(std::span<Segment> segments) {
@@ -69,7 +83,10 @@ io::Flow<Status> UploadCheck::check_indexes(std::span<Segment> segments) {
     if (upload.end() == each.segment->base()) continue;  // only its producers are needed
     for (std::size_t n = 0; reads_records_ && each.outcome && n < index->size(); ++n) {
       const Extent extent = (*index)[n].extent(upload);
-      if (!checked_.emplace(extent.key, extent.position).second) continue;
+      if (!checked_.emplace(extent.key, extent.position).second) {
+        each.outcome = earlier_outcome(extent);  // successive uploads of an open segment share blocks
+        continue;
+      }
       due_.push_back({&each, n > 0 ? (*index)[n - 1] : Block{.end = Offset(each.segment->base())}, (*index)[n]});
       if (due_.size() == kReadsAtOnce) WALRUS_CO_TRY(co_await check_blocks());
     }
@@ -112,7 +129,12 @@ io::Flow<Status> UploadCheck::check_blocks() {
   for (std::size_t i = 0; i < due.size(); ++i) {
     if (!found[i] && !is_fault_of_object(found[i].error())) co_return fail(found[i].error());
     const Status sound = found[i] ? check_block(*found[i], due[i].before, due[i].block) : fail(found[i].error());
-    if (sound) bytes_read_ += found[i]->size();
+    if (sound) {
+      bytes_read_ += found[i]->size();
+    } else {
+      const Extent extent = due[i].block.extent(due[i].of->segment->upload());
+      damaged_.emplace(Place(extent.key, extent.position), sound.error());
+    }
     if (due[i].of->outcome) due[i].of->outcome = sound;
   }
   co_return Status();

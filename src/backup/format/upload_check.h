@@ -25,12 +25,13 @@ class UploadCheck {
   UploadCheck(object_store::Bucket& bucket, Objects& objects, bool reads_records)
       : bucket_(bucket), objects_(objects), reads_records_(reads_records) {}
 
-  /// Adds a fault for each segment of the state whose upload is damaged, unless an earlier state had that upload.
+  /// Adds a fault for each segment of the state whose upload is damaged.
   io::Flow<Status> check(const metadata::Snapshot& state, std::vector<std::string>& faults);
   /// Counts only the bytes of records.
   std::uint64_t bytes_read() const { return bytes_read_; }
 
  private:
+  using Place = std::pair<std::string, std::uint64_t>;  // an extent's key and position
   struct Segment {
     const metadata::Snapshot::Topic* partition;
     const metadata::Snapshot::Segment* segment;
@@ -42,6 +43,7 @@ class UploadCheck {
     Block block;
   };
 
+  Status earlier_outcome(const Extent& extent) const;
   io::Flow<Status> check_indexes(std::span<Segment> segments);
   io::Flow<Status> check_producers(std::span<Segment> segments);
   io::Flow<Status> check_blocks();
@@ -51,7 +53,8 @@ class UploadCheck {
   object_store::Bucket& bucket_;
   Objects& objects_;
   const bool reads_records_;
-  std::set<std::pair<std::string, std::uint64_t>> checked_;  // by key and position
+  std::set<Place> checked_;
+  std::map<Place, Error> damaged_;  // blocks, and the indexes of uploads with any damage
   std::vector<DueBlock> due_;
   std::map<std::string, SharedBytes> shared_;  // the shared objects that were last read, each as a whole
   std::uint64_t bytes_read_ = 0;
