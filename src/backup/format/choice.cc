@@ -67,7 +67,11 @@ std::string candidates_text(const Catalog& catalog, const Candidates& candidates
       text += fmt::format(", begun from {}{}", listing.from_partial ? "a partial checkpoint of " : "",
                           timeline_name(listing.ancestors.back()));
     }
-    if (!names.empty() && !has_complete(names)) text += ", with only partial checkpoints";
+    if (names.empty() || names.back().complete) continue;
+    const auto newest_first = std::views::reverse(names);
+    const auto complete = std::ranges::find(newest_first, true, &CheckpointName::complete);
+    text += complete == newest_first.end() ? ", with only partial checkpoints"
+                                           : ", but complete only until " + time_text(complete->time_ms);
   }
   return text;
 }
@@ -130,7 +134,9 @@ Result<CheckpointName> choose_checkpoint(const Catalog& catalog, const Choice& c
   }
   if (oldest_ms == INT64_MAX) {
     return fail(ErrorCode::kNotFound,
-                choice.timeline != 0 ? "the timeline has no checkpoint" : "the bucket has no checkpoint");
+                choice.timeline != 0
+                    ? "the bucket has no checkpoint of that timeline: walrus-cli bucket list shows the timelines"
+                    : "the bucket has no checkpoint");
   }
   if (all.empty()) {
     return fail(ErrorCode::kNotFound, "no checkpoint is that old; the oldest is of " + time_text(oldest_ms));
