@@ -78,6 +78,13 @@ std::optional<stats::BackupFigures> backup_of(const ThreadContext& context, cons
   return backup;
 }
 
+/// Other clusters notice lost objects when they take a checkpoint, which a drill never does.
+void note_failed_reads_of_drill(const metadata::View& view, const backup::BucketCounters& bucket, Problems& problems) {
+  if (!view.backup().state.drill() || bucket.failures == 0) return;
+  problems.add({ProblemKind::kUnreadable, "reads from the bucket have failed since this node of a drill was started",
+                "Its log says why. `walrus-cli bucket check` shows whether the backup is damaged."});
+}
+
 /// Which failures the cluster survives then depends on links that the metadata does not name.
 bool has_bad_links_among_running_nodes(const metadata::View& view) {
   return std::ranges::any_of(std::views::keys(view.nodes()),
@@ -108,6 +115,7 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
                          "Otherwise start nodes until it does.",
                          {.count = stored_partitions_}});
   }
+  note_failed_reads_of_drill(*view, context_.node.bucket_counters(), problems);
   const node::NodeScrub& scrub = context_.node.scrub();
   raft::Metrics raft = context_.node.metadata().status();
   if (view->version() == 0) raft.leader_id.reset();  // a leader in METRICS means that requests are served
