@@ -81,7 +81,8 @@ bool is_in_other_cluster(const NodeFacts& node, const NodeFacts& member) {
 Finding other_cluster(const NodeFacts& node, const NodeFacts& member) {
   if (node.cluster_id != member.cluster_id) {
     return {kind("other_cluster"), fmt::format("node {} belongs to another cluster", node.id),
-            "Check the addresses. A node that starts without its volume founds a cluster if it lacks --join, or has "
+            "Check the addresses. After a restore, stop the nodes of the old cluster, which may include the one that "
+            "was asked. A node that starts without its volume founds a cluster if it lacks --join, or has "
             "--restore-from: stop it, and mount the volume or let it join."};
   }
   const auto name = [](const NodeFacts& one) {

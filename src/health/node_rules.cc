@@ -139,7 +139,7 @@ void check_outside_nodes(const NodeFacts& node, Findings& findings) {
         {kind("foreign_caller"),
          fmt::format("another cluster, with a node at {}, expects one of its members at the address of node {}",
                      node.foreign_caller, node.id),
-         "Clients may write to both. Stop the nodes that are left from before a restore, or this node if it has begun "
+         "Clients may write to both. Stop the nodes that are left from before a restore, or that node if it has begun "
          "a cluster after the loss of its disk. What clients wrote to either cluster is only there."});
   }
 }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <ranges>
-#include <utility>
 
 #include "base/log.h"
 #include "base/text_encoding.h"
@@ -37,23 +36,28 @@ std::string OutsideNodes::foreign_caller() const {
   return loop_.now() < foreign_call_counts_until_ ? foreign_caller_ : std::string();
 }
 
-void OutsideNodes::on_foreign_reply(std::string address, std::string reason) {
-  foreign_replies_.emplace(std::move(address), std::move(reason));
-}
-
-std::optional<std::string> OutsideNodes::judge_foreign_replies(const metadata::View& view,
-                                                               const std::string& own_address) {
+bool OutsideNodes::tolerates(const net::PeerRefusal& refusal, const metadata::View& view,
+                             const std::string& own_address) {
   const auto members = std::views::values(view.nodes());
-  for (const auto& [address, reason] : std::exchange(foreign_replies_, {})) {
-    const auto lost = std::ranges::find(members, address, &metadata::NodeInfo::peer_address);
-    if (lost == members.end()) return reason;
-    if (!reported_founders_.insert(address).second) continue;
+  const auto member = std::ranges::find(members, refusal.address, &metadata::NodeInfo::peer_address);
+  // A restore keeps the first half of the cluster's id.
+  const bool is_related =
+      view.backup().state.ancestors_size() > 0 && refusal.cluster_id.high() == view.cluster_id().high();
+  // With the flags of a restore, this may be the second node that was given them.
+  if (member == members.end() && (!is_related || config_.restore)) return false;
+  if (!logged_addresses_.insert(refusal.address).second) return true;
+  if (is_related) {
+    log::error(
+        "the node at {} is left from before this cluster's restore, or is of another restore: stop it, and start it "
+        "again with an empty directory and --join {}; what clients wrote to it meanwhile is there only",
+        refusal.address, own_address);
+  } else {
     log::error(
         "node {} has founded a cluster of its own at {}: stop it, and start it again with an empty directory and "
         "--join {}; what clients wrote to it meanwhile is there only",
-        (*lost).id, address, own_address);
+        (*member).id, refusal.address, own_address);
   }
-  return std::nullopt;
+  return true;
 }
 
 }  // namespace walrus::server

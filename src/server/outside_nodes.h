@@ -3,14 +3,13 @@
 #pragma once
 
 #include <cstddef>
-#include <map>
-#include <optional>
 #include <set>
 #include <string>
 
 #include "io/loop.h"
 #include "metadata/state/view.h"
 #include "net/peer/peer_identity.h"
+#include "net/peer/peer_link.h"
 #include "server/config.h"
 
 namespace walrus::server {
@@ -30,12 +29,11 @@ class OutsideNodes {
   /// The internal address of the node that has lately done so; empty if there is none.
   std::string foreign_caller() const;
 
-  /// Another cluster has responded at an address of --join.
-  void on_foreign_reply(std::string address, std::string reason);
-  /// Judges those replies, and returns why this node must exit: its directory or the address is wrong. The exception is
-  /// a current or former address of a member. That member was started with an empty directory and without --join, which
-  /// is logged. REQUIRES: the node knows a Raft leader, so that `view` has all members.
-  std::optional<std::string> judge_foreign_replies(const metadata::View& view, const std::string& own_address);
+  /// Another cluster has responded at an address of --join. Returns false if this node must exit, since its directory
+  /// or that address is wrong. It continues, and logs what to do, if its cluster was restored from the other one, or if
+  /// the address is a member's: that member was started with an empty directory and without --join. REQUIRES: the node
+  /// knows a Raft leader, so that `view` has all members.
+  bool tolerates(const net::PeerRefusal& refusal, const metadata::View& view, const std::string& own_address);
 
  private:
   io::Loop& loop_;
@@ -43,8 +41,7 @@ class OutsideNodes {
   io::TimePoint awaits_joins_until_ = io::TimePoint::min();
   std::string foreign_caller_;
   io::TimePoint foreign_call_counts_until_ = io::TimePoint::min();
-  std::map<std::string, std::string> foreign_replies_;  // the reason of the refusal, by address
-  std::set<std::string> reported_founders_;             // addresses
+  std::set<std::string> logged_addresses_;
 };
 
 }  // namespace walrus::server

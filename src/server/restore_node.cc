@@ -56,16 +56,16 @@ Status check_no_running_cluster(const Config& config) {
           ? fmt::format("a cluster is running at {}, which --join names", node->address)
           : fmt::format(
                 "a cluster may be running at an address of --join, which accepts connections but cannot be asked "
-                "({}). Check its TLS settings, or take it out of --join if it is no node",
+                "({}). It may hang, or have other TLS settings",
                 node->failure);
-  const char* const or_else = config.restore->drill
-                                  ? "If that is the real cluster, take its addresses out of the drill's settings"
-                                  : "To replace that cluster, stop all its nodes first";
+  const char* const advice = config.restore->drill ? "If that is the real cluster, take its addresses out of the "
+                                                     "drill's settings. Only if it is the drill's first node"
+                                                   : "To replace that cluster, stop all its nodes first. To join it "
+                                                     "instead, for example after the loss of a disk";
   return fail(ErrorCode::kIdentityRefused,
-              fmt::format("{}. Each node with --restore-from begins a cluster of its own. {}. To join it instead, for "
-                          "example after the loss of a disk, run `rm -r {}`, and start with --bucket in place of "
-                          "--restore-from",
-                          found, or_else, unfinished_directory(config)));
+              fmt::format("{}. Each node with --restore-from begins a cluster of its own. {}, run `rm -r {}`, and "
+                          "start with --bucket in place of --restore-from",
+                          found, advice, unfinished_directory(config)));
 }
 
 Status fill_directory(io::Disk& disk, const std::string& directory, const Config& config) {
@@ -156,8 +156,8 @@ Status check_no_unfinished_restore(const Config& config) {
           *unfinished));
 }
 
-std::string restore_advice(io::Disk& disk, const Config& config) {
-  if (!disk.exists(state_path(config.node_directory(), StateFile::kRestored)).value_or(false)) return "";
+std::string restore_advice(const Config& config) {
+  if (!config.restore) return "";
   return ". This node was restored, and may have the only replica of later records. If the other node is left from "
          "the old cluster, stop that one, and start this one again. Each node with --restore-from begins a cluster of "
          "its own: if several were restored, keep one, and start the others with empty directories and --bucket. Then "

@@ -6,7 +6,6 @@
 #include <string>
 
 #include "base/result.h"
-#include "io/file.h"
 #include "server/config.h"
 
 namespace walrus::server {
@@ -22,7 +21,7 @@ Status restore_node(const Config& config);
 /// node that belongs to a cluster already only logs a warning.
 Status check_no_unfinished_restore(const Config& config);
 
-/// What to add to the error of a node that finds another cluster at a join address. Empty unless it was restored.
-std::string restore_advice(io::Disk& disk, const Config& config);
+/// What to add to the error of a node that finds another cluster at a join address. Empty without --restore-from.
+std::string restore_advice(const Config& config);
 
 }  // namespace walrus::server

@@ -84,19 +84,12 @@ void Server::on_refused(const net::PeerRefusal& refusal) {
     loop_.post([this, reason] { exit_refused(reason); });
     return;
   }
-  loop_.post([this, asked_to_join, address = refusal.address, reason] {
+  loop_.post([this, asked_to_join, refusal, reason] {
     const bool joining = identity_.cluster_id.is_nil();  // then MetadataService logs it
     if (!joining && repeated_warnings_.due(reason, loop_.now())) log::warn("{}", reason);
-    if (!asked_to_join) return;
-    outside_nodes_.on_foreign_reply(address, reason);
-    check_foreign_join();
+    if (!asked_to_join || !ready_logged_ || outside_nodes_.tolerates(refusal, *node_->view(), peer_address_)) return;
+    exit_refused(reason + restore_advice(config_));
   });
-}
-
-void Server::check_foreign_join() {
-  if (!ready_logged_) return;
-  const auto reason = outside_nodes_.judge_foreign_replies(*node_->view(), peer_address_);
-  if (reason) exit_refused(*reason + restore_advice(disk_, config_));
 }
 
 void Server::exit_refused(const std::string& reason) {
@@ -132,7 +125,7 @@ void Server::log_when_ready() {
       log::info("the admin port serves no records and no changes, as before the upgrade; --http-api full allows them");
     }
   }
-  check_foreign_join();
+  check_join_addresses();  // again, since only now can the replies be judged
 }
 
 namespace {

@@ -80,7 +80,6 @@ class Server {
   /// Why the node fails the probe; empty when it passes.
   std::string fault(http::Probe probe) const;
   void check_join_addresses();
-  void check_foreign_join();
 
   /// Handles signals from now on, and one that has come during the start.
   void catch_signals();

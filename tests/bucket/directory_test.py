@@ -145,7 +145,7 @@ class DirectoryTest(DirectoryCase):
         self.assertIn("cannot be asked", self.refusal(*flags))
         self.assertFalse((self.folder / "node_1").exists())
 
-    def test_a_restored_node_warns_of_the_old_cluster_and_blames_it_at_a_restart(self):
+    def test_a_restored_node_warns_of_the_old_cluster_and_restarts_beside_it(self):
         first, old, _ = nodes = self.start_cluster(3, "--bucket", self.bucket)
         self.cli(first, "bucket", "checkpoint")
         self.lose(first, nodes[2])
@@ -155,10 +155,11 @@ class DirectoryTest(DirectoryCase):
         self.launch(old, "--bucket", self.bucket)
         slowly(lambda: f"cluster, with a node at 127.0.0.1:{old.raft_port}," in self.try_cli(first, "status").stdout, "the warning")
         self.stop(first)
-        self.await_exit(self.launch(first, "--bucket", self.bucket, *join), 4)
+        self.await_exit(self.launch(first, "--restore-from", self.bucket, *join), 4)
         self.assertIn("left from the old cluster, stop that one", self.log(first))
+        self.await_log(self.launch(first, "--bucket", self.bucket, *join), "is left from before this cluster's restore")
         self.stop(old)
-        self.again(first, "--bucket", self.bucket, *join)
+        slowly(lambda: "another cluster" not in self.try_cli(first, "status").stdout, "the warning ends")
         self.assertIn("All is well.", self.cli(first, "status", "--wait", "60"))
 
     def test_check_finds_damaged_missing_and_foreign_objects(self):
@@ -185,6 +186,32 @@ class DirectoryTest(DirectoryCase):
             (self.folder / each.name).replace(each)
         path.unlink()
         self.assertEqual(self.try_cli(node, "bucket", "check", "--quick", self.bucket).returncode, 1)
+
+    def test_check_names_the_newest_intact_checkpoint_and_a_drill_tells_of_failed_reads(self):
+        node = self.start("--bucket", self.bucket)
+        self.cli(node, "topic", "create", "t")
+        self.cli(node, "bucket", "checkpoint")
+        before = {path.name for path in self.bucket.glob("*/checkpoints/*")}
+        put(node, "t", range(100), 60_000)
+        self.cli(node, "bucket", "checkpoint")
+        first_block = max(self.bucket.glob("*/data/**/*"), key=lambda path: path.stat().st_size)  # later uploads share it
+        for numbers in range(100, 110), range(0):
+            put(node, "t", numbers)
+            self.cli(node, "bucket", "checkpoint")
+        self.lose(node)
+        first_block.write_bytes(bytes(first_block.stat().st_size))
+        report = json.loads(self.try_cli(node, "bucket", "check", "--json", self.bucket).stdout)
+        self.assertEqual((report["faulty_checkpoints"], report["checkpoints"]), (3, len(before) + 3), report)
+        intact, = report["newest_intact"].values()
+        self.assertIn(intact, self.try_cli(node, "bucket", "check", self.bucket).stdout.splitlines()[-1])
+
+        self.again(node, "--restore-from", self.bucket, "--drill")
+        self.cli(node, "status", "--wait", "60")
+        self.assertNotEqual(self.try_cli(node, "tail", "t", "--from", "0").returncode, 0)
+        self.assertIn("reads from the bucket have failed", self.try_cli(node, "status").stdout)
+        self.lose(node)
+        self.again(node, "--restore-from", self.bucket, "--drill", "--at", intact)
+        self.assertEqual(self.cli(node, "tail", "t"), "")
 
     def test_users_and_acls_come_back_as_of_the_time(self):
         node = self.start_secured(*self.flags)

@@ -182,7 +182,9 @@ void PeerAcceptor::greet(AcceptedSocket accepted) {
     auto introduction = read_hello(*hello);
     const Status verdict = introduction ? judge(*introduction) : fail(introduction.error());
     if (!verdict && verdict.error().code == ErrorCode::kIdentityRefused) {
-      log::warn("refused node {} from {}: {}", hello->node_id(), done->remote(), verdict.error().detail);
+      const std::string line =
+          fmt::format("node {} from {}: {}", hello->node_id(), done->remote(), verdict.error().detail);
+      if (warnings_.due(line, loop_.now())) log::warn("refused {}", line);
     }
     const bool replied = done->reply(make_hello_reply(self_, verdict));
     if (verdict && replied) {

@@ -253,7 +253,8 @@ void PeerLink::on_hello_reply(const io::Message& message) {
   const bool itself = verdict.error().code == ErrorCode::kConflict &&
                       NodeId(reply->node_id()) == context_.self.node_id &&
                       uuid_of_field(reply->disk_id()) == context_.self.disk_id;
-  const PeerRefusal refusal{address_, verdict.error(), identity && !foreign, foreign, itself};
+  const PeerRefusal refusal{address_, verdict.error(), identity && !foreign,
+                            foreign,  itself,          uuid_of_field(reply->cluster_id())};
   const bool perhaps_later = refused_by_them && verdict.error().code == ErrorCode::kUnavailable;
   if (context_.on_refused && !perhaps_later) context_.on_refused(refusal);
   // The calls of a joining node fail with the reason for its refusal. All other calls fail with kUnavailable.

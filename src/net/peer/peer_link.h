@@ -41,6 +41,7 @@ struct PeerRefusal {
   bool own_fault = false;
   bool foreign_cluster = false;
   bool reached_itself = false;
+  Uuid cluster_id = {};  ///< of the node that was reached, if it has said so
 };
 
 /// What the links of one transport share.
