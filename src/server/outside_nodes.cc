@@ -41,16 +41,17 @@ bool OutsideNodes::tolerates(const net::PeerRefusal& refusal, const metadata::Vi
   const auto members = std::views::values(view.nodes());
   const auto member = std::ranges::find(members, refusal.address, &metadata::NodeInfo::peer_address);
   // A restore keeps the first half of the cluster's id.
-  const bool is_related =
-      view.backup().state.ancestors_size() > 0 && refusal.cluster_id.high() == view.cluster_id().high();
+  const bool is_related = refusal.cluster_id.high() == view.cluster_id().high();
   // With the flags of a restore, this may be the second node that was given them.
-  if (member == members.end() && (!is_related || config_.restore)) return false;
+  const bool is_restored = view.backup().state.ancestors_size() > 0 && !config_.restore;
+  if (member == members.end() && !(is_related && is_restored)) return false;
   if (!logged_addresses_.insert(refusal.address).second) return true;
   if (is_related) {
     log::error(
-        "the node at {} is left from before this cluster's restore, or is of another restore: stop it, and start it "
-        "again with an empty directory and --join {}; what clients wrote to it meanwhile is there only",
-        refusal.address, own_address);
+        "another cluster runs at {}, and it or this one was restored from a backup. Stop the cluster that clients are "
+        "not to use, which after a restore is the old one. What they wrote to either is only there, so empty no "
+        "directory before you have those records",
+        refusal.address);
   } else {
     log::error(
         "node {} has founded a cluster of its own at {}: stop it, and start it again with an empty directory and "

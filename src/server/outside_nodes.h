@@ -21,6 +21,7 @@ class OutsideNodes {
 
   /// This node has started with an empty directory, and is part of a cluster now.
   void on_first_cluster();
+  bool has_started_empty() const { return awaits_joins_until_ != io::TimePoint::min(); }
   /// How many nodes of --join are no members yet, if this node has just begun the cluster for them.
   std::size_t count_unjoined(const metadata::View& view) const;
 
@@ -31,7 +32,7 @@ class OutsideNodes {
 
   /// Another cluster has responded at an address of --join. Returns false if this node must exit, since its directory
   /// or that address is wrong. It continues, and logs what to do, if its cluster was restored from the other one, or if
-  /// the address is a member's: that member was started with an empty directory and without --join. REQUIRES: the node
+  /// the address is a member's: that member has begun a cluster of its own, empty or by a restore. REQUIRES: the node
   /// knows a Raft leader, so that `view` has all members.
   bool tolerates(const net::PeerRefusal& refusal, const metadata::View& view, const std::string& own_address);
 

@@ -100,7 +100,7 @@ void Server::exit_refused(const std::string& reason) {
 
 void Server::check_join_addresses() {
   // A restarted node does not join again. But another cluster at an address means a wrong address or directory.
-  if (identity_.cluster_id.is_nil()) return;
+  if (identity_.cluster_id.is_nil() || outside_nodes_.has_started_empty()) return;
   for (const std::string& address : config_.join) {
     if (address == peer_address_) continue;
     transport_->call_address(address, {.type = peer::PING}, limits::kPeerConnectTimeout,

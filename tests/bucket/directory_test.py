@@ -157,7 +157,7 @@ class DirectoryTest(DirectoryCase):
         self.stop(first)
         self.await_exit(self.launch(first, "--restore-from", self.bucket, *join), 4)
         self.assertIn("left from the old cluster, stop that one", self.log(first))
-        self.await_log(self.launch(first, "--bucket", self.bucket, *join), "is left from before this cluster's restore")
+        self.await_log(self.launch(first, "--bucket", self.bucket, *join), "it or this one was restored from a backup")
         self.stop(old)
         slowly(lambda: "another cluster" not in self.try_cli(first, "status").stdout, "the warning ends")
         self.assertIn("All is well.", self.cli(first, "status", "--wait", "60"))
