@@ -131,9 +131,11 @@ void check_backup(const ClusterFacts::Backup& backup, Findings& findings) {
   // A rolling restart that adds or removes the bucket must be able to go on, unless readers need the bucket.
   const bool is_changing = backup.buckets_differ && backup.remote_bytes == 0;
   if (!backup.error.empty()) {
+    const std::string also_reads =
+        is_changing ? "" : " Until then they cannot serve the records that are only in the bucket.";
     findings.push_back({is_changing ? kind("buckets_differ") : kind("backup_failing"),
                         "the backup is held up: " + backup.error,
-                        backup.buckets_differ ? "Restart the remaining nodes with the same setting."
+                        backup.buckets_differ ? "Restart the remaining nodes with the same setting." + also_reads
                                               : "Writes go on, and it continues by itself once the cause is gone."});
   }
   const Kind of_problems = is_changing && !backup.has_checkpoint ? kind("buckets_differ") : kind("backup_failing");
