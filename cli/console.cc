@@ -12,6 +12,7 @@
 #include "base/standard_streams.h"
 #include "base/text_encoding.h"
 #include "cli/missing_acl.h"
+#include "protocol/refusal_texts.h"
 
 namespace walrus::cli {
 namespace {
@@ -19,7 +20,6 @@ namespace {
 constexpr const char* kPortHint =
     "\nIf that happens each time, check that the address has the node's --client-port, not its Kafka port.";
 
-constexpr std::string_view kOnlyTls = "this port takes TLS connections only";
 constexpr const char* kTlsHint = "Add --tls, or --tls-ca FILE if this machine does not trust the nodes' certificates.";
 
 bool colour_on_stderr() {
@@ -53,7 +53,7 @@ std::string advice_for(const client::Error& error, RequestKind kind, std::string
     return kind == RequestKind::kOther ? "The topics that there are: walrus-cli topic list"
                                        : fmt::format("Create it with: walrus-cli topic create {}", topic);
   }
-  if (error.text.ends_with(kOnlyTls)) return kTlsHint;
+  if (error.text.ends_with(protocol::kOnlyTls)) return kTlsHint;
   if (std::string advice = missing_acl_advice(error.text); !advice.empty()) return advice;
   if (client::is_transient(error.text)) {
     if (topic.empty()) return "The cluster is not ready for this yet. Try again in a moment.";
@@ -125,7 +125,8 @@ std::string explain(const client::Error& error, RequestKind kind, std::string_vi
     case client::ErrorKind::kProtocol:
       return text + " Is this the client port of a Walrus node?";
     case client::ErrorKind::kDenied:
-      return text + " Nothing was carried out." + (error.text.ends_with(kOnlyTls) ? std::string("\n") + kTlsHint : "");
+      return text + " Nothing was carried out." +
+             (error.text.ends_with(protocol::kOnlyTls) ? std::string("\n") + kTlsHint : "");
     case client::ErrorKind::kInvalidRequest:
     case client::ErrorKind::kServer:
     case client::ErrorKind::kOverloaded:

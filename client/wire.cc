@@ -12,6 +12,7 @@
 #include "base/limits.h"
 #include "greeting.h"
 #include "io/hang_up.h"
+#include "protocol/refusal_texts.h"
 #include "protocol/text.h"
 
 namespace walrus::client {
@@ -38,7 +39,7 @@ Reply::Kind kind_of(protocol::Reply::Kind kind) {
 
 /// The errors with which a node answers the first request of a connection that it does not take.
 bool refuses_connection(std::string_view error) {
-  return error.ends_with("too many connections") || error.ends_with("this port takes TLS connections only");
+  return error.ends_with(protocol::kTooManyConnections) || error.ends_with(protocol::kOnlyTls);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/refusal_log.h"
+#include "protocol/refusal_texts.h"
 
 namespace walrus::net {
 
@@ -33,7 +34,7 @@ void Listener::deal(AcceptedSocket accepted) {
   }
   if (open >= max_connections_ + max_refused_) return;
   std::optional<Error> refusal;
-  if (open >= max_connections_) refusal = Error{ErrorCode::kOverloaded, "too many connections"};
+  if (open >= max_connections_) refusal = Error{ErrorCode::kOverloaded, protocol::kTooManyConnections};
   count_->open.fetch_add(1, std::memory_order_relaxed);
   const Shard& shard = shards_[next_++ % shards_.size()];
   boost::asio::post(shard.sessions->context(),

@@ -9,6 +9,7 @@
 #include "base/refusal_log.h"
 #include "io/slow_lane.h"
 #include "net/client/session_group.h"
+#include "protocol/refusal_texts.h"
 
 namespace walrus::net {
 
@@ -34,7 +35,7 @@ bool SessionOpening::decide() {
     return false;
   }
   if (opening == Socket::Opening::kPlainRefused && !refusal_) {
-    refusal_ = {ErrorCode::kNotAllowed, "this port takes TLS connections only"};
+    refusal_ = {ErrorCode::kNotAllowed, protocol::kOnlyTls};
     log_refusal(fmt::format("client {}: it does not speak TLS, which this port requires", session_.client_address()));
   }
   if (!refusal_) return true;
