@@ -168,8 +168,9 @@ int main(int argc, char** argv) {
     log::warn("--dev: all records are deleted when this node stops; --data-dir keeps them");
   }
   if (const Status restored = config.restore ? server::restore_node(config) : Status(); !restored) {
-    const ExitCode code =
-        restored.error().code == ErrorCode::kIdentityRefused ? ExitCode::kIdentity : ExitCode::kEnvironment;
+    // Damage in the bucket is a fault of the environment: ExitCode::kCorrupt speaks of the node's own data.
+    const bool is_damaged = restored.error().code == ErrorCode::kCorrupt;
+    const ExitCode code = is_damaged ? ExitCode::kEnvironment : server::exit_code_of(restored.error());
     return refuse_start(config, code, "nothing was restored: " + restored.error().detail);
   }
   if (const Status finished = server::check_no_unfinished_restore(config); !finished) {

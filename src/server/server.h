@@ -46,6 +46,9 @@ struct StartFailure {
   std::string reason;
 };
 
+/// The exit code for an error that ends a start.
+ExitCode exit_code_of(const Error& error);
+
 class Server {
  public:
   static std::expected<std::unique_ptr<Server>, StartFailure> open(const Config& config);

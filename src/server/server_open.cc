@@ -18,17 +18,6 @@ namespace {
 
 constexpr std::uint64_t kConnectionIdsPerMs = 1'000;  // ids stay exact in JavaScript
 
-ExitCode exit_code_of(const Error& error) {
-  switch (error.code) {
-    case ErrorCode::kIdentityRefused:
-      return ExitCode::kIdentity;
-    case ErrorCode::kCorrupt:
-      return ExitCode::kCorrupt;
-    default:
-      return ExitCode::kEnvironment;
-  }
-}
-
 /// A node without users whose configuration names an administrator denies access until that user is created. So does
 /// a node whose users cannot be read.
 access::AtStart access_at_start(const Config& config, const NodeSecurity& security, const metadata::View* stored) {
@@ -39,6 +28,17 @@ access::AtStart access_at_start(const Config& config, const NodeSecurity& securi
 }
 
 }  // namespace
+
+ExitCode exit_code_of(const Error& error) {
+  switch (error.code) {
+    case ErrorCode::kIdentityRefused:
+      return ExitCode::kIdentity;
+    case ErrorCode::kCorrupt:
+      return ExitCode::kCorrupt;
+    default:
+      return ExitCode::kEnvironment;
+  }
+}
 
 std::expected<std::unique_ptr<Server>, StartFailure> Server::open(const Config& config) {
   std::unique_ptr<Server> self(new Server(config));
