@@ -199,8 +199,7 @@ Status PeerAcceptor::judge(const PeerIntroduction& introduction) {
   if (self_.cluster_id.is_nil() && !introduction.guest() && options_.on_member_calls) {
     options_.on_member_calls(introduction.identity);
   }
-  const bool is_foreign =
-      !self_.cluster_id.is_nil() && !introduction.guest() && introduction.identity.cluster_id != self_.cluster_id;
+  const bool is_foreign = are_different_clusters(self_.cluster_id, introduction.identity.cluster_id);
   if (is_foreign && introduction.expected_node != NodeId() && options_.on_foreign_call) {
     options_.on_foreign_call(introduction.identity);
   }

@@ -86,7 +86,7 @@ Status check_introduction(const PeerIdentity& self, const PeerIntroduction& intr
     // A node that waits to join may call its own address; the reply then says that it is waiting.
     return introduction.guest() ? Status{} : fail(ErrorCode::kConflict, "the node has reached itself");
   }
-  if (!caller.cluster_id.is_nil() && !self.cluster_id.is_nil() && caller.cluster_id != self.cluster_id) {
+  if (are_different_clusters(self.cluster_id, caller.cluster_id)) {
     return fail(ErrorCode::kIdentityRefused,
                 fmt::format("node {} belongs to cluster {}, node {} at this address to cluster {}", caller.node_id,
                             caller.cluster_id, self.node_id, self.cluster_id));
@@ -140,8 +140,7 @@ Status check_hello_reply(const PeerIdentity& self, NodeId expected_node, const p
 bool says_it_waits_to_join(const Error& error) { return error.detail.ends_with(kWaitsToJoin); }
 
 bool foreign_cluster(const PeerIdentity& self, const peer::HelloReply& reply) {
-  const Uuid theirs = uuid_of_field(reply.cluster_id());
-  return !self.cluster_id.is_nil() && !theirs.is_nil() && theirs != self.cluster_id;
+  return are_different_clusters(self.cluster_id, uuid_of_field(reply.cluster_id()));
 }
 
 }  // namespace walrus::net

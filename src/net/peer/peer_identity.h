@@ -56,6 +56,11 @@ inline bool is_of_other_copy(const PeerIdentity& self, const peer::HelloReply& r
   return reply.test_copy() != self.test_copy;
 }
 
+/// A nil id is that of a node which is part of no cluster yet.
+inline bool are_different_clusters(const Uuid& one, const Uuid& other) {
+  return !one.is_nil() && !other.is_nil() && one != other;
+}
+
 /// True when the reply comes from a member of another cluster than ours.
 bool foreign_cluster(const PeerIdentity& self, const peer::HelloReply& reply);
 
