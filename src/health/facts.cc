@@ -165,7 +165,7 @@ std::optional<NodeFacts> parse_facts(std::string_view text) {
                  .has_leader = metrics["leader_id"].exists(),
                  .is_detached = metrics["detached"].flag(),
                  .unjoined_nodes = metrics["unjoined_nodes"].count(),
-                 .foreign_caller = metrics["foreign_caller"].text(),
+                 .foreign_node = metrics["foreign_node"].text(),
                  .links = read_links(metrics["links"]),
                  .clock_ms = metrics["clock_ms"].time(),
                  .uptime_ms = metrics["uptime_ms"].time(),

@@ -117,7 +117,7 @@ struct NodeFacts {
   bool has_leader = true;
   bool is_detached = false;
   std::uint64_t unjoined_nodes = 0;
-  std::string foreign_caller = {};
+  std::string foreign_node = {};
   std::vector<LinkFacts> links = {};
   std::int64_t clock_ms = 0;  ///< since 1970
   std::int64_t uptime_ms = 0;

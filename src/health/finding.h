@@ -62,7 +62,7 @@ inline constexpr auto kKinds = std::to_array<Kind>({
     {"pool_nearly_full", Severity::kWarning},
     {"link_unstable", Severity::kWarning},
     {"link_corrupts", Severity::kWarning},
-    {"foreign_caller", Severity::kWarning},
+    {"foreign_node", Severity::kWarning},
     {"disk_nearly_full", Severity::kWarning},
     {"disk_filling", Severity::kWarning},
     {"no_space_for_repair", Severity::kWarning},

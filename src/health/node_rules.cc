@@ -134,13 +134,14 @@ void check_outside_nodes(const NodeFacts& node, Findings& findings) {
          fmt::format("the cluster has just begun, and waits for {} of --join", counted(node.unjoined_nodes, "node")),
          "That takes a moment. Until then, new records have fewer replicas."});
   }
-  if (!node.foreign_caller.empty()) {
+  if (!node.foreign_node.empty()) {
     findings.push_back(
-        {kind("foreign_caller"),
-         fmt::format("another cluster, with a node at {}, expects one of its members at the address of node {}",
-                     node.foreign_caller, node.id),
-         "Clients may write to both. Stop the nodes that are left from before a restore, or that node if it has begun "
-         "a cluster after the loss of its disk. What clients wrote to either cluster is only there."});
+        {kind("foreign_node"),
+         fmt::format("node {} and the node at {} belong to different clusters, but one expects the other in its own",
+                     node.id, node.foreign_node),
+         "Clients may write to both. After a restore, stop the nodes of the old cluster, and start none of them "
+         "again. Otherwise stop the node that has the wrong directory, or has begun a cluster after the loss of its "
+         "disk. What clients wrote to either cluster is only there."});
   }
 }
 

@@ -177,7 +177,7 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
       .mirrors = admin::summarize_mirrors(*view, loop_.wall_ms())};
   metrics.memory = context_.memory->facts(context_.config, context_.node, metrics.connections, loop_.now());
   metrics.unjoined_nodes = outside_nodes_.count_unjoined(*view);
-  metrics.foreign_caller = outside_nodes_.foreign_caller();
+  metrics.foreign_node = outside_nodes_.foreign_node();
   add_security(*view, metrics);
   return metrics;
 }

@@ -13,7 +13,7 @@ namespace {
 /// All nodes of --join have just responded, and they ask to join several times a second.
 constexpr auto kAwaitJoinsFor = std::chrono::seconds(10);
 /// A node repeats a refused call about twice a second.
-constexpr auto kForeignCallCountsFor = std::chrono::seconds(5);
+constexpr auto kForeignNodeCountsFor = std::chrono::seconds(5);
 constexpr std::size_t kMaxShownAddressBytes = 260;
 
 }  // namespace
@@ -27,13 +27,13 @@ std::size_t OutsideNodes::count_unjoined(const metadata::View& view) const {
   return config_.join.size() - std::min(config_.join.size(), view.nodes().size());
 }
 
-void OutsideNodes::on_foreign_call(const net::PeerIdentity& caller) {
-  foreign_caller_ = printable(caller.peer_address.substr(0, kMaxShownAddressBytes));
-  foreign_call_counts_until_ = loop_.now() + kForeignCallCountsFor;
+void OutsideNodes::on_foreign_node(std::string_view address) {
+  foreign_node_ = printable(address.substr(0, kMaxShownAddressBytes));
+  foreign_node_counts_until_ = loop_.now() + kForeignNodeCountsFor;
 }
 
-std::string OutsideNodes::foreign_caller() const {
-  return loop_.now() < foreign_call_counts_until_ ? foreign_caller_ : std::string();
+std::string OutsideNodes::foreign_node() const {
+  return loop_.now() < foreign_node_counts_until_ ? foreign_node_ : std::string();
 }
 
 bool OutsideNodes::tolerates(const net::PeerRefusal& refusal, const metadata::View& view,

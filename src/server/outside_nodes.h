@@ -5,10 +5,10 @@
 #include <cstddef>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "io/loop.h"
 #include "metadata/state/view.h"
-#include "net/peer/peer_identity.h"
 #include "net/peer/peer_link.h"
 #include "server/config.h"
 
@@ -25,10 +25,10 @@ class OutsideNodes {
   /// How many nodes of --join are no members yet, if this node has just begun the cluster for them.
   std::size_t count_unjoined(const metadata::View& view) const;
 
-  /// A node of another cluster has called this address, where it expects a member of its own.
-  void on_foreign_call(const net::PeerIdentity& caller);
-  /// The internal address of the node that has lately done so; empty if there is none.
-  std::string foreign_caller() const;
+  /// The node at this internal address belongs to another cluster, but has called this node or was called by it.
+  void on_foreign_node(std::string_view address);
+  /// The address for which that has lately happened; empty if there is none.
+  std::string foreign_node() const;
 
   /// Another cluster has responded at an address of --join. Returns false if this node must exit, since its directory
   /// or that address is wrong. It continues, and logs what to do, if its cluster was restored from the other one, or if
@@ -40,8 +40,8 @@ class OutsideNodes {
   io::Loop& loop_;
   const Config& config_;
   io::TimePoint awaits_joins_until_ = io::TimePoint::min();
-  std::string foreign_caller_;
-  io::TimePoint foreign_call_counts_until_ = io::TimePoint::min();
+  std::string foreign_node_;
+  io::TimePoint foreign_node_counts_until_ = io::TimePoint::min();
   std::set<std::string> logged_addresses_;
 };
 

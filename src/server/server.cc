@@ -78,16 +78,17 @@ void Server::on_cluster_id(const Uuid& cluster_id) {
 void Server::on_refused(const net::PeerRefusal& refusal) {
   const bool joins_there = std::ranges::find(config_.join, refusal.address) != config_.join.end();
   if (joins_there && refusal.reached_itself) return;  // all nodes may have the same list
-  const bool asked_to_join = joins_there && refusal.foreign_cluster;
   const std::string reason = refusal.address + ": " + refusal.error.detail;
   if (refusal.own_fault) {
     loop_.post([this, reason] { exit_refused(reason); });
     return;
   }
-  loop_.post([this, asked_to_join, refusal, reason] {
+  loop_.post([this, joins_there, refusal, reason] {
     const bool joining = identity_.cluster_id.is_nil();  // then MetadataService logs it
     if (!joining && repeated_warnings_.due(reason, loop_.now())) log::warn("{}", reason);
-    if (!asked_to_join || !ready_logged_ || outside_nodes_.tolerates(refusal, *node_->view(), peer_address_)) return;
+    if (!refusal.foreign_cluster) return;
+    outside_nodes_.on_foreign_node(refusal.address);
+    if (!joins_there || !ready_logged_ || outside_nodes_.tolerates(refusal, *node_->view(), peer_address_)) return;
     exit_refused(reason + restore_advice(config_));
   });
 }

@@ -175,7 +175,7 @@ void Server::open_ports() {
                                    [this](const net::PeerIdentity& member) {
                                      node_->metadata().on_member_calls(member.peer_address, member.cluster_id);
                                    },
-                               .on_foreign_call = std::bind_front(&OutsideNodes::on_foreign_call, &outside_nodes_),
+                               .on_foreign_call = std::bind_front(&OutsideNodes::on_foreign_node, &outside_nodes_),
                                .tls = security_->certificates().called_by_nodes()});
   const std::size_t client_limit = max_clients(config_.max_connections, disk_.max_open_files(), config_.shards);
   const std::size_t refused = divide_files(disk_.max_open_files(), config_.shards).refused;

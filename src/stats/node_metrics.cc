@@ -216,7 +216,7 @@ std::string metrics_json(const NodeMetrics& metrics) {
                {"unsafe_settings", unsafe_settings_json(metrics.unsafe_settings)},
                {"quarantine_bytes", metrics.quarantine_bytes},
                {"unjoined_nodes", metrics.unjoined_nodes},
-               {"foreign_caller", metrics.foreign_caller},
+               {"foreign_node", metrics.foreign_node},
                {"cleaner_paused", metrics.cleaner.paused},
                {"oldest_transaction_age_ms", metrics.transactions.oldest_age_ms},
                {"detached", metrics.is_detached},

@@ -60,7 +60,7 @@ struct NodeMetrics {
   std::vector<health::UnsafeSetting> unsafe_settings = {};
   std::uint64_t quarantine_bytes = 0;
   std::uint64_t unjoined_nodes = 0;  ///< of --join, just after this node has begun the cluster
-  std::string foreign_caller = {};   ///< the address of a node of another cluster that calls this one
+  std::string foreign_node = {};     ///< the address of a node of another cluster that calls or is called
   std::uint64_t refused_tokens = 0;  ///< in a row, and lately
   std::uint64_t logins = 0;          ///< since the start
   std::uint64_t failed_logins = 0;   ///< since the start

@@ -153,13 +153,15 @@ class DirectoryTest(DirectoryCase):
         join = ["--join", f"127.0.0.1:{old.raft_port}"]
         self.again(first, "--restore-from", self.bucket, *join)
         self.launch(old, "--bucket", self.bucket)
-        slowly(lambda: f"cluster, with a node at 127.0.0.1:{old.raft_port}," in self.try_cli(first, "status").stdout, "the warning")
+        for node, other in (first, old), (old, first):
+            warning = f"the node at 127.0.0.1:{other.raft_port} belong to different clusters"
+            slowly(lambda: warning in self.try_cli(node, "status").stdout, warning)
         self.stop(first)
         self.await_exit(self.launch(first, "--restore-from", self.bucket, *join), 4)
         self.assertIn("left from the old cluster, stop that one", self.log(first))
         self.await_log(self.launch(first, "--bucket", self.bucket, *join), "it or this one was restored from a backup")
         self.stop(old)
-        slowly(lambda: "another cluster" not in self.try_cli(first, "status").stdout, "the warning ends")
+        slowly(lambda: "different clusters" not in self.try_cli(first, "status").stdout, "the warning ends")
         self.assertIn("All is well.", self.cli(first, "status", "--wait", "60"))
 
     def test_check_finds_damaged_missing_and_foreign_objects(self):

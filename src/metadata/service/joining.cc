@@ -105,8 +105,10 @@ void Joining::bootstrap_if_lowest_id() {
 void Joining::on_member(const std::string& address, const Uuid& cluster) {
   expected_by_cluster_ = true;
   if (std::ranges::count(given_, address) > 0) return;
-  warn_once(fmt::format("cluster {} looks for node {} here: to join that cluster, start this node with --join {}",
-                        cluster, self_.node_id(), address));
+  warn_once(fmt::format(
+      "cluster {0} looks for node {1} here: to join that cluster, start this node with --join {2}. If the node "
+      "at {2} is left from an earlier cluster, or has the wrong directory, stop it, and restart this one",
+      cluster, self_.node_id(), address));
 }
 
 void Joining::warn_once(const std::string& problem) {

@@ -201,7 +201,7 @@ Status PeerAcceptor::judge(const PeerIntroduction& introduction) {
   }
   const bool is_foreign = are_different_clusters(self_.cluster_id, introduction.identity.cluster_id);
   if (is_foreign && introduction.expected_node != NodeId() && options_.on_foreign_call) {
-    options_.on_foreign_call(introduction.identity);
+    options_.on_foreign_call(introduction.identity.peer_address);
   }
   WALRUS_TRY(check_introduction(self_, introduction));
   Status known;

@@ -48,8 +48,8 @@ struct PeerAcceptorOptions {
   IdentityCheck identity_check;
   /// Called when a member of a cluster connects while this node is part of none.
   std::function<void(const PeerIdentity& member)> on_member_calls;
-  /// Called when a member of another cluster is refused that expects one of its own members here.
-  std::function<void(const PeerIdentity& caller)> on_foreign_call;
+  /// Called with the address of a refused member of another cluster that expects one of its own members here.
+  std::function<void(const std::string& address)> on_foreign_call;
   /// Null: without TLS. It outlives the acceptor. A caller without a valid certificate learns and changes nothing.
   const TlsPort* tls = nullptr;
   io::Duration hello_timeout = limits::kPeerConnectTimeout;

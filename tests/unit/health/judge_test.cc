@@ -50,7 +50,7 @@ TEST(Judge, FindsWhatIsWrongWithANode) {
       {R"({"refused_tokens": 3})", "tokens_refused"},
       {R"({"unsafe_settings": [{"cause": "c", "advice": "A."}]})", "unsafe_setting"},
       {R"({"unjoined_nodes": 1})", "not_voting"},
-      {R"({"foreign_caller": "host:6000"})", "foreign_caller"},
+      {R"({"foreign_node": "host:6000"})", "foreign_node"},
       {R"({"quarantine_bytes": 50})", ""},
       {R"({"quarantine_bytes": 51})", "quarantine_large"},
       {R"({"open_to_all": true})", ""},
