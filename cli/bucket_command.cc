@@ -49,6 +49,7 @@ io::Flow<Result<ExitStatus>> print_checkpoints(object_store::Bucket& bucket, boo
     for (const auto& each : listing.checkpoints) {
       rows.push_back({name, backup::time_text(each.time_ms), each.complete ? "complete" : "partial"});
     }
+    if (!listing.has_marker) notes += backup::lost_marker_text(timeline) + ".\n";
     if (listing.from_partial) notes += name + " may lack records: it was restored from a partial checkpoint.\n";
     for (const backup::Timeline ancestor : listing.ancestors) {
       const auto found = catalog.find(ancestor);

@@ -33,18 +33,30 @@ io::Flow<Status> Bucket::remove(std::vector<std::string> keys) {
   co_return Status();
 }
 
-io::Flow<Result<std::vector<std::string>>> Bucket::list(std::string prefix) {
+io::Flow<Result<std::vector<std::string>>> Bucket::list_pages(std::string prefix, bool shallow) {
   constexpr std::size_t kMaxPages = 1'000;
   std::vector<std::string> keys;
   Response page;
   for (std::size_t pages = 0; pages < kMaxPages; ++pages) {
-    WALRUS_CO_ASSIGN(page, co_await call({.kind = Request::Kind::kList, .key = prefix, .after = page.next}));
+    WALRUS_CO_ASSIGN(
+        page, co_await call({.kind = Request::Kind::kList, .key = prefix, .after = page.next, .shallow = shallow}));
     keys.insert(keys.end(), page.keys.begin(), page.keys.end());
     if (!page.next.empty()) continue;
     std::ranges::sort(keys);
     co_return keys;
   }
   co_return fail(ErrorCode::kTooLarge, "too many objects below " + prefix);
+}
+
+io::Flow<Result<std::vector<std::string>>> Bucket::top_folders() {
+  WALRUS_CO_ASSIGN(const auto keys, co_await list_pages("", true));
+  std::vector<std::string> folders;
+  for (const std::string& key : keys) {
+    if (!key.contains('/')) continue;
+    std::string folder = key.substr(0, key.find('/'));
+    if (folders.empty() || folders.back() != folder) folders.push_back(std::move(folder));
+  }
+  co_return folders;
 }
 
 }  // namespace walrus::object_store

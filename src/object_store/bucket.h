@@ -32,6 +32,7 @@ struct Request {
   std::uint64_t position = 0;  ///< kGet
   std::size_t size = 0;        ///< kGet: exactly this many bytes; 0: the whole object
   std::string after = {};      ///< kList: Response::next of the page before
+  bool shallow = false;        ///< kList: a folder's name, with its slash, may stand for all the keys in it
 };
 
 struct Response {
@@ -69,7 +70,9 @@ class Bucket {
   /// Removes the objects, a few at a time.
   io::Flow<Status> remove(std::vector<std::string> keys);
   /// All pages, sorted. kTooLarge beyond a million keys.
-  io::Flow<Result<std::vector<std::string>>> list(std::string prefix);
+  io::Flow<Result<std::vector<std::string>>> list(std::string prefix) { return list_pages(std::move(prefix), false); }
+  /// The names of the folders at the top, without their slashes. A folder may be empty.
+  io::Flow<Result<std::vector<std::string>>> top_folders();
   /// For work that grows with the metadata, such as encoding a checkpoint. It may outlive the flow, so it has to own
   /// what it uses.
   template <class Work>
@@ -80,6 +83,9 @@ class Bucket {
     });
     co_return std::move(**result);
   }
+
+ private:
+  io::Flow<Result<std::vector<std::string>>> list_pages(std::string prefix, bool shallow);
 };
 
 /// For a program without a loop: each request completes within its call.

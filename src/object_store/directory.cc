@@ -28,7 +28,7 @@ Result<Response> DirectoryBackend::execute(const Request& request) {
       WALRUS_TRY(remove(request.key));
       break;
     case Request::Kind::kList:
-      WALRUS_TRY(list(request.key, request.after, response));
+      WALRUS_TRY(list(request.key, request, response));
       break;
   }
   return response;
@@ -62,7 +62,8 @@ Status DirectoryBackend::remove(const std::string& key) {
   return synced || synced.error().code == ErrorCode::kNotFound ? Status() : synced;
 }
 
-Status DirectoryBackend::list(const std::string& prefix, const std::string& after, Response& page) {
+Status DirectoryBackend::list(const std::string& prefix, const Request& request, Response& page) {
+  const std::string& after = request.after;
   std::error_code error;
   std::vector<std::string> keys;
   for (std::filesystem::directory_iterator at(root_ + prefix, error), end; !error && at != end; at.increment(error)) {
@@ -80,8 +81,8 @@ Status DirectoryBackend::list(const std::string& prefix, const std::string& afte
       page.next = page.keys.back();
       break;
     }
-    if (key.ends_with('/')) {
-      WALRUS_TRY(list(key, after, page));
+    if (key.ends_with('/') && !request.shallow) {
+      WALRUS_TRY(list(key, request, page));
     } else {
       page.keys.push_back(key);
     }

@@ -18,7 +18,7 @@ class DirectoryBackend : public Backend {
   Result<SharedBytes> get(const Request& request);
   Status put(const std::string& key, std::string_view body);
   Status remove(const std::string& key);
-  Status list(const std::string& prefix, const std::string& after, Response& page);
+  Status list(const std::string& prefix, const Request& request, Response& page);
 
   const std::string root_;
   io::PosixDisk disk_{{.use_io_uring = false}};

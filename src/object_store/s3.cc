@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <random>
 #include <thread>
 
@@ -29,6 +30,7 @@ Result<Response> parse_listing(std::string_view text, const std::string& prefix)
   if (truncated == "true") page.next = xml.first("/ListBucketResult/NextContinuationToken");
   if (truncated != "false" && page.next.empty()) return fail(ErrorCode::kUnavailable, "the listing is incomplete");
   std::erase_if(page.keys, [](const std::string& key) { return key.ends_with('/'); });  // some servers list folders
+  std::ranges::move(xml.all("/ListBucketResult/CommonPrefixes/Prefix"), std::back_inserter(page.keys));
   for (std::string& key : page.keys) {
     if (!key.starts_with(prefix)) return fail(ErrorCode::kUnavailable, "the listing has a key that was not asked for");
     key.erase(0, prefix.size());
@@ -85,6 +87,7 @@ http_client::Request S3Backend::translate(const Request& request) const {
       http.query = {
           {"list-type", "2"}, {"max-keys", std::to_string(kKeysPerPage)}, {"prefix", parts_.prefix + request.key}};
       if (!request.after.empty()) http.query["continuation-token"] = request.after;
+      if (request.shallow) http.query["delimiter"] = "/";
       break;
   }
   // The signature covers the MD5 sum, which saves a second pass over the body.

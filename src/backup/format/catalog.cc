@@ -94,6 +94,8 @@ TimelineListing parse_marker(std::string_view text) {
 
 io::Flow<Result<Catalog>> read_catalog(object_store::Bucket& bucket) {
   Catalog catalog;
+  // Before the markers are listed, so that a timeline that begins meanwhile does not seem to lack its marker.
+  WALRUS_CO_ASSIGN(const auto folders, co_await bucket.top_folders());
   WALRUS_CO_ASSIGN(const auto markers, co_await bucket.list(kMarkers));
   for (const std::string& key : markers) {
     const auto timeline = parse_timeline(key.substr(key.find('/') + 1));
@@ -102,7 +104,18 @@ io::Flow<Result<Catalog>> read_catalog(object_store::Bucket& bucket) {
     catalog[*timeline] = parse_marker(text.view());
     WALRUS_CO_ASSIGN(catalog[*timeline].checkpoints, co_await list_checkpoints(bucket, *timeline));
   }
+  for (const std::string& folder : folders) {
+    const auto timeline = parse_timeline(folder);
+    if (!timeline || catalog.contains(*timeline)) continue;
+    WALRUS_CO_ASSIGN(auto checkpoints, co_await list_checkpoints(bucket, *timeline));
+    if (!checkpoints.empty()) catalog[*timeline] = {.checkpoints = std::move(checkpoints), .has_marker = false};
+  }
   co_return catalog;
+}
+
+std::string lost_marker_text(Timeline timeline) {
+  return fmt::format("{} is missing, so it is unknown how that timeline began. A restore may need --timeline",
+                     marker_key(timeline));
 }
 
 io::Flow<Status> create_timeline(object_store::Bucket& bucket, Timeline timeline, metadata::BackupState before,

@@ -28,6 +28,8 @@ struct TimelineListing {
   std::int64_t began_ms = INT64_MAX;
   /// The timeline was restored from a partial checkpoint, so it may lack records of any ancestor.
   bool from_partial = false;
+  /// False if the bucket has the timeline's checkpoints, but has lost its marker. Its ancestors are then unknown.
+  bool has_marker = true;
 };
 /// Fills in all but `checkpoints`. Safe with any text.
 TimelineListing parse_marker(std::string_view text);
@@ -35,6 +37,8 @@ using Catalog = std::map<Timeline, TimelineListing>;
 
 io::Flow<Result<std::vector<CheckpointName>>> list_checkpoints(object_store::Bucket& bucket, Timeline timeline);
 io::Flow<Result<Catalog>> read_catalog(object_store::Bucket& bucket);
+/// What to tell people about a timeline without `has_marker`.
+std::string lost_marker_text(Timeline timeline);
 
 /// How a timeline began. The fields are those of TimelineListing.
 struct Origin {

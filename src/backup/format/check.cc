@@ -22,6 +22,7 @@ class BucketCheck {
     WALRUS_CO_ASSIGN(const Catalog catalog, co_await read_catalog(bucket_));
     WALRUS_CO_TRY(co_await list_all());  // after the checkpoints, so that the listing has their objects
     for (const auto& [timeline, listing] : catalog) {
+      if (!listing.has_marker) report_.faults.push_back(lost_marker_text(timeline));
       const std::uint64_t before = report_.checkpoints;
       for (const CheckpointName& name : listing.checkpoints | std::views::reverse) {
         WALRUS_CO_TRY(co_await check(name));

@@ -63,6 +63,7 @@ std::string candidates_text(const Catalog& catalog, const Candidates& candidates
     const TimelineListing& listing = catalog.at(timeline);
     text += fmt::format("; {} {} {}", timeline_name(timeline), names.empty() ? "only from" : "until",
                         time_text(names.empty() ? listing.checkpoints.front().time_ms : names.back().time_ms));
+    if (!listing.has_marker) text += ", of unknown origin since " + marker_key(timeline) + " is missing";
     if (!listing.ancestors.empty()) {
       text += fmt::format(", begun from {}{}", listing.from_partial ? "a partial checkpoint of " : "",
                           timeline_name(listing.ancestors.back()));

@@ -41,6 +41,13 @@ TEST(Signer, GivesTheSignaturesOfAmazonsExamples) {
             "34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7");
 }
 
+TEST(Listing, HasTheFoldersOfAShallowRequestButNoEmptyFolderObjects) {
+  const std::string page =
+      "<ListBucketResult><IsTruncated>false</IsTruncated><Prefix>p/</Prefix><Contents><Key>p/</Key></Contents>"
+      "<Contents><Key>p/a</Key></Contents><CommonPrefixes><Prefix>p/b/</Prefix></CommonPrefixes></ListBucketResult>";
+  EXPECT_THAT(parse_listing(page, "p/").value().keys, ElementsAre("a", "b/"));
+}
+
 TEST(Listing, EndsOnlyWhereACompletePageSaysSo) {
   const std::string page =
       "<?xml version='1.0'?><ListBucketResult xmlns='a/b'><IsTruncated>false</IsTruncated><Marker/>"
