@@ -13,7 +13,7 @@
 namespace walrus::backup {
 namespace {
 
-constexpr std::size_t kMaxReportedHolds = 4;
+constexpr std::size_t kMaxReported = 4;  // holds, and timelines of each kind
 constexpr std::size_t kMaxHoldNameBytes = 64;
 
 /// The timelines that have the uploads of segments that no node holds.
@@ -27,11 +27,10 @@ std::set<Timeline> timelines_of_only_copies(const metadata::View& view) {
   return timelines;
 }
 
-/// Each marker is read once.
-io::Flow<Result<std::vector<Timeline>>> find_successors(const Context& context, Timeline own, Ancestries& known) {
+/// Makes `known` list the other timelines that the bucket has now. Each marker is read once.
+io::Flow<Status> read_ancestries(const Context& context, Timeline own, Ancestries& known) {
   WALRUS_CO_ASSIGN(const auto markers, co_await context.bucket.list(kMarkers));
   Ancestries listed;
-  std::vector<Timeline> successors;
   for (const std::string& key : markers) {
     const Timeline other = parse_timeline(key.substr(kMarkers.size())).value_or(own);
     if (other == own) continue;
@@ -40,10 +39,33 @@ io::Flow<Result<std::vector<Timeline>>> find_successors(const Context& context, 
       known[other] = parse_marker(text.view()).ancestors;
     }
     listed[other] = known[other];
-    if (std::ranges::count(known[other], own) > 0 && successors.size() < kMaxReportedHolds) successors.push_back(other);
   }
   known = std::move(listed);
-  co_return successors;
+  co_return Status();
+}
+
+std::vector<Timeline> successors_of(Timeline own, const Ancestries& others) {
+  std::vector<Timeline> successors;
+  for (const auto& [other, ancestors] : others) {
+    if (std::ranges::count(ancestors, own) > 0 && successors.size() < kMaxReported) successors.push_back(other);
+  }
+  return successors;
+}
+
+/// Leaves out timelines without checkpoints: a failed attempt of this cluster may have written their markers.
+io::Flow<Result<std::vector<Timeline>>> find_unrelated(const Context& context, const metadata::BackupState& state,
+                                                       const Ancestries& others) {
+  const auto is_own = [&state](Timeline timeline) {
+    return timeline == state.timeline() || std::ranges::count(state.ancestors(), timeline) > 0;
+  };
+  std::vector<Timeline> unrelated;
+  for (const auto& [other, ancestors] : others) {
+    if (unrelated.size() == kMaxReported) break;
+    if (is_own(other) || std::ranges::any_of(ancestors, is_own)) continue;
+    WALRUS_CO_ASSIGN(const auto checkpoints, co_await list_checkpoints(context.bucket, other));
+    if (!checkpoints.empty()) unrelated.push_back(other);
+  }
+  co_return unrelated;
 }
 
 metadata::ChangeBackup timeline_change(const Context& context, Timeline timeline, Timeline previous) {
@@ -96,7 +118,7 @@ io::Flow<Status> report_others(const Context& context, Ancestries& known) {
   others.set_timeline(state.timeline());
   const std::string folder = holds_of(state.timeline());
   WALRUS_CO_ASSIGN(const auto holds, co_await context.bucket.list(folder));
-  for (const std::string& key : holds | std::views::take(kMaxReportedHolds)) {
+  for (const std::string& key : holds | std::views::take(kMaxReported)) {
     others.add_holds(printable(key.substr(folder.size(), kMaxHoldNameBytes)));
   }
   if (state.has_fork()) {
@@ -104,11 +126,16 @@ io::Flow<Status> report_others(const Context& context, Ancestries& known) {
     others.set_left_is_gone(!marker && marker.error().code == ErrorCode::kNotFound);
   }
   if (view->has(metadata::Feature::kSharedObjects)) {
-    WALRUS_CO_ASSIGN(const auto successors, co_await find_successors(context, state.timeline(), known));
-    others.mutable_successors()->Add(successors.begin(), successors.end());
+    WALRUS_CO_TRY(co_await read_ancestries(context, state.timeline(), known));
+    for (const Timeline successor : successors_of(state.timeline(), known)) others.add_successors(successor);
+  }
+  if (view->has(metadata::Feature::kUnrelatedTimelines)) {
+    WALRUS_CO_ASSIGN(const auto unrelated, co_await find_unrelated(context, state, known));
+    others.mutable_unrelated()->Add(unrelated.begin(), unrelated.end());
   }
   if (others.left_is_gone() || !std::ranges::equal(others.holds(), state.holds()) ||
-      !std::ranges::equal(others.successors(), state.successors())) {
+      !std::ranges::equal(others.successors(), state.successors()) ||
+      !std::ranges::equal(others.unrelated(), state.unrelated())) {
     WALRUS_CO_TRY(co_await context.propose(change));
   }
   co_return Status();

@@ -22,8 +22,8 @@ io::Flow<Status> fork_timeline(const Context& context, Timeline timeline, metada
 
 /// The ancestors of the timelines whose markers have been read.
 using Ancestries = std::map<Timeline, std::vector<Timeline>>;
-/// Tells the cluster about the holds on its timeline, about the timelines that descend from it, and when the timeline
-/// that the cluster has left is gone.
+/// Tells the cluster about the holds on its timeline, about the timelines that descend from it or are unrelated to it,
+/// and when the timeline that the cluster has left is gone.
 io::Flow<Status> report_others(const Context& context, Ancestries& known);
 
 }  // namespace walrus::backup

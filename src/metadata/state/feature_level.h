@@ -83,6 +83,7 @@ enum class Feature : std::uint8_t {
   kRestoredSharedCursor = 15,  ///< an unused shared cursor goes back when a trim is undone
   kGroupsOnFullDisks = 15,     ///< a new consumer group can read while the disks are full
   kOnlyWriterConsent = 15,     ///< nothing is deleted from a full bucket until an operator allows it
+  kUnrelatedTimelines = 15,    ///< the backups of other clusters in the same bucket are recorded
 };
 
 constexpr std::uint32_t level_of(Feature feature) { return static_cast<std::uint32_t>(feature); }

@@ -77,6 +77,7 @@ Status begin_timeline(Draft& draft, const ChangeBackup::BeginTimeline& command) 
   backup.state.clear_copies();
   backup.state.clear_holds();
   backup.state.clear_successors();
+  backup.state.clear_unrelated();
   backup.state.clear_last_complete();
   backup.state.clear_only_writer();
   backup.state.clear_fork();
@@ -274,6 +275,7 @@ Status report_others(Draft& draft, const ChangeBackup::ReportOthers& command) {
   BackupState& state = draft.backup_for_writing().state;
   *state.mutable_holds() = command.holds();
   *state.mutable_successors() = command.successors();
+  *state.mutable_unrelated() = command.unrelated();
   if (command.left_is_gone()) state.clear_fork();
   return {};
 }
