@@ -71,7 +71,9 @@ io::Flow<Result<ExitStatus>> print_check(object_store::Bucket& bucket, backup::C
   WALRUS_CO_ASSIGN(const backup::CheckReport report, co_await backup::check_bucket(bucket, options));
   std::string text = fmt::format("{} checkpoints need {} objects; {} bytes of records were read.\n", report.checkpoints,
                                  report.objects, report.bytes_read);
-  if (report.unneeded > 0) text += fmt::format("{} more objects are newer, or older.\n", report.unneeded);
+  if (report.unneeded > 0) {
+    text += fmt::format("{} more objects are newer than these checkpoints, or wait for a sweep.\n", report.unneeded);
+  }
   for (const std::string& key : report.unknown) text += "Not written by Walrus: " + key + "\n";
   for (const std::string& fault : report.faults) text += "! " + fault + "\n";
   if (report.faults.empty()) {

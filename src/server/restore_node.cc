@@ -68,6 +68,16 @@ Status check_no_running_cluster(const Config& config) {
                           found, advice, unfinished_directory(config)));
 }
 
+Result<backup::Restored> read_backup(const Config& config, const backup::RestoreOptions& options) {
+  WALRUS_ASSIGN(const auto backend, object_store::open_backend(config.bucket, object_store::Retries::kPatient));
+  object_store::BlockingBucket bucket(*backend);
+  Result<backup::Restored> restored = object_store::BlockingBucket::run(backup::restore_cluster(bucket, options));
+  if (!restored && restored.error().code == ErrorCode::kCorrupt) {
+    restored.error().detail += ". `walrus-cli bucket check` names the newest intact checkpoint, for --at";
+  }
+  return restored;
+}
+
 Status fill_directory(io::Disk& disk, const std::string& directory, const Config& config) {
   io::AsioLoop source("restore");  // provides the time and random numbers
   const backup::RestoreOptions options{.choice = {.at_ms = config.restore->at_ms,
@@ -80,10 +90,7 @@ Status fill_directory(io::Disk& disk, const std::string& directory, const Config
                                        .peer_address = config.peer_address(config.raft_port),
                                        .random = source.random() | 1,
                                        .now_ms = source.wall_ms()};
-  WALRUS_ASSIGN(const auto backend, object_store::open_backend(config.bucket, object_store::Retries::kPatient));
-  object_store::BlockingBucket bucket(*backend);
-  WALRUS_ASSIGN(const backup::Restored restored,
-                object_store::BlockingBucket::run(backup::restore_cluster(bucket, options)));
+  WALRUS_ASSIGN(const backup::Restored restored, read_backup(config, options));
   WALRUS_TRY(metadata::found_cluster(disk, directory + "/raft", restored.state));
   log::info("restored {} partitions as of {}, from timeline {}", restored.state.topics_size(),
             backup::time_text(restored.recovery_point_ms), backup::timeline_name(restored.name.timeline));

@@ -4,7 +4,7 @@ import json
 import shutil
 import subprocess
 
-from bucket_case import GOLDEN, OFTEN, SHORT, DirectoryCase, put
+from bucket_case import GOLDEN, OFTEN, SHORT, DirectoryCase, put, slowly
 from node_case import WALRUSD
 from nodes import Client
 
@@ -48,6 +48,50 @@ class ForkTest(DirectoryCase):
         listed = self.cli(node, "bucket", "list", self.bucket)
         self.assertIn("restored from a partial checkpoint", listed)
         self.assertNotIn("continues", listed)
+
+    def test_a_timeline_that_has_lost_its_marker_is_neither_hidden_nor_passed_over(self):
+        node = self.start("--bucket", self.bucket)
+        self.cli(node, "topic", "create", "t")
+        put(node, "t", range(10))
+        self.cli(node, "bucket", "checkpoint")
+        self.lose(node)
+        self.again(node, "--restore-from", self.bucket)
+        put(node, "t", range(10, 20))
+        self.cli(node, "bucket", "checkpoint")
+        timeline = self.backup(node)["timeline"]
+        self.lose(node)
+        (self.bucket / "timelines" / timeline).unlink()
+        missing = f"timelines/{timeline} is missing"
+        self.assertIn(missing, self.cli(node, "bucket", "list", self.bucket))
+        checked = self.try_cli(node, "bucket", "check", self.bucket)
+        self.assertEqual(checked.returncode, 1)
+        self.assertIn(missing, checked.stdout)
+        self.assertRegex(self.refusal("--restore-from", self.bucket), f"choose with --timeline.*{missing}")
+        self.again(node, "--restore-from", self.bucket, "--timeline", timeline)
+        self.assertEqual(Client([node]).values("t"), list(range(20)))
+
+    def test_a_new_cluster_warns_of_another_backup_in_its_bucket_until_that_is_deleted(self):
+        node = self.start("--bucket", self.bucket)
+        self.cli(node, "bucket", "checkpoint")
+        timeline = self.backup(node)["timeline"]
+        self.lose(node)
+        (self.bucket / "timelines" / "00000000000000aa").write_text("walrus timeline 1\n")  # as a failed attempt leaves it
+        self.again(node, "--bucket", self.bucket, *SHORT)
+        notice, = slowly(lambda: self.backup(node).get("notices"), "the notice")
+        self.assertIn(f"backup of another cluster, in timeline {timeline}", notice)
+        self.assertIn(notice, " ".join(self.cli(node, "status", "--wait", "60").split()))
+        (self.bucket / "timelines" / timeline).unlink()
+        shutil.rmtree(self.bucket / timeline)
+        slowly(lambda: not self.backup(node)["notices"], "the notice ends")
+
+    def test_a_restored_cluster_says_that_an_object_is_missing(self):
+        node = self.start("--bucket", self.bucket)
+        self.tiered(node, "t")
+        self.cli(node, "bucket", "checkpoint")
+        self.lose(node)
+        next(self.bucket.glob("*/data/*/0/*.1")).unlink()
+        self.again(node, "--restore-from", self.bucket)
+        self.await_error(node, "an object is missing or damaged, and `walrus-cli bucket check` names it")
 
     def test_a_request_for_a_checkpoint_fails_while_evicted_records_are_gone(self):
         node = self.start("--bucket", self.bucket)

@@ -126,7 +126,9 @@ io::Flow<> DownloadCache::download(Position entry) {
       code_probe<"a read from the bucket fails">();
       log::warn("bucket: a read has failed: {}", result.error().message());
     }
-    result = fail(ErrorCode::kUnavailable, "the bucket cannot be read");
+    const char* const cause =
+        is_damage(result.error()) ? ": an object is missing or damaged, and `walrus-cli bucket check` names it" : "";
+    result = fail(ErrorCode::kUnavailable, std::string("the bucket cannot be read") + cause);
   }
   entry->result = result;
   std::vector<Done> waiters = std::exchange(entry->waiters, {});

@@ -106,7 +106,8 @@ io::Flow<Status> UnseenUploads::judge(const Context& context) const {
   if (gone.size() > names.size()) names.push_back(fmt::format("{} more partitions", gone.size() - names.size()));
   co_return fail(ErrorCode::kRefused,
                  fmt::format("the checkpoint lacks records that are gone from the bucket and that no node has: {}. "
-                             "Put the objects back, or trim or delete the topic",
+                             "Put the objects back, or trim or delete the topic. A trim also deletes the intact "
+                             "records before that offset, so copy those first",
                              fmt::join(names, ", ")));
 }
 
