@@ -53,7 +53,7 @@ std::string bucket_error(const View& view) {
     if (!view.is_up(id)) continue;
     const NodeBucket& own = bucket_of_node(view, id);
     if (!own.error().empty()) return fmt::format("node {}: {}", id, own.error());
-    locations.emplace(own.location().empty() ? "none" : own.location(), id);
+    locations.emplace(own.location().empty() ? "reported none" : own.location(), id);
   }
   std::string list;
   for (const auto& [location, id] : locations) list += fmt::format("; node {} has {}", id, location);
