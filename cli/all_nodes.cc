@@ -57,26 +57,27 @@ std::vector<NodeReply> ask_all_nodes(const client::Options& connection) {
   std::set<std::string> asked;
   std::map<std::uint64_t, std::set<std::string>> heard;  // for each node id, the clusters that have answered
   std::vector<client::Endpoint> next = connection.endpoints;
-  while (!next.empty()) {
+  for (bool are_named = true; !next.empty(); are_named = false) {
     std::vector<std::future<NodeReply>> in_flight;
     for (const client::Endpoint& node : std::exchange(next, {})) {
       if (!asked.insert(node.text()).second) continue;
       in_flight.push_back(std::async(std::launch::async, ask_node, connection, node));
     }
-    std::vector<nlohmann::json> named;
+    std::vector<nlohmann::json> reported;
     for (auto& one : in_flight) {
       NodeReply reply = one.get();
+      reply.was_named = are_named;
       const nlohmann::json metrics = nlohmann::json::parse(reply.metrics, nullptr, false);
       if (metrics.is_object()) {
         const auto id = metrics.value("node_id", std::uint64_t{0});
         const std::string cluster =
             metrics.value("cluster_id", nlohmann::json()).dump() + metrics.value("test_copy", "");
         if (!heard[id].insert(cluster).second) continue;  // the same node under another name
-        named.push_back(metrics.value("nodes", nlohmann::json::array()));
+        reported.push_back(metrics.value("nodes", nlohmann::json::array()));
       }
       replies.push_back(std::move(reply));
     }
-    for (const nlohmann::json& nodes : named) {
+    for (const nlohmann::json& nodes : reported) {
       for (const nlohmann::json& node : nodes) {
         if (heard.contains(node.value("node_id", std::uint64_t{0}))) continue;
         const auto address = client::parse_endpoints(node.value("client_address", std::string()));

@@ -16,6 +16,7 @@ struct NodeReply {
   bool refused = false;       ///< the failure is the node's own reply, or that of its TLS
   std::string metrics;        ///< JSON
   std::int64_t ahead_ms = 0;  ///< how far the node's clock is ahead of this machine's
+  bool was_named = false;     ///< on the command line, and not by another node
 };
 
 /// Queries the nodes on the command line, and then the other nodes that they report.

@@ -87,7 +87,7 @@ health::Survey survey_of(const std::vector<NodeReply>& replies) {
   health::Survey survey;
   for (const NodeReply& reply : replies) {
     if (auto facts = health::parse_facts(reply.metrics)) {
-      survey.answers.push_back({*std::move(facts), reply.ahead_ms});
+      survey.answers.push_back({*std::move(facts), reply.ahead_ms, reply.was_named});
     } else {
       survey.failures.push_back({.address = reply.address, .cause = reply.failure, .refused = reply.refused});
     }

@@ -112,10 +112,13 @@ const NodeFacts* Survey::newest() const {
   // Among equals, a node that is cut off takes all others for down, and an older version tells less.
   const auto best = std::ranges::max_element(answers, {}, [this](const Answer& answer) {
     const NodeFacts& node = answer.facts;
-    const auto in_same_cluster = std::ranges::count_if(answers, [&](const Answer& other) {
+    const auto is_in_same_cluster = [&](const Answer& other) {
       return !node.cluster_id.empty() && !other.facts.cluster_id.empty() && !is_in_other_cluster(other.facts, node);
-    });
-    return std::tuple(in_same_cluster, node.cluster.metadata_version, node.has_leader, node.known_level);
+    };
+    const auto named = std::ranges::count_if(
+        answers, [&](const Answer& other) { return other.was_named && is_in_same_cluster(other); });
+    return std::tuple(named, std::ranges::count_if(answers, is_in_same_cluster), node.cluster.metadata_version,
+                      node.has_leader, node.known_level);
   });
   return best == answers.end() ? nullptr : &best->facts;
 }

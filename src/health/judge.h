@@ -19,6 +19,7 @@ struct Survey {
   struct Answer {
     NodeFacts facts;
     std::int64_t clock_ahead_ms = 0;  ///< of the caller's clock
+    bool was_named = false;           ///< the operator has asked for this node, so its cluster is the one to judge
   };
   struct Failure {
     NodeId node = {};  ///< the caller knows either this or the address

@@ -119,6 +119,16 @@ TEST(Judge, SaysThatADegradedNodeLeadsNoTopicsOnlyAfterItsHandover) {
             "node 3 leads no topics: disk full");
 }
 
+TEST(Judge, SpeaksOfTheClusterOfTheNamedNodeEvenIfMoreNodesOfAnotherAnswer) {
+  Survey survey{.answers = {answer_with(R"({"cluster_id": "restored"})"),
+                            answer_with(R"({"node_id": 2, "cluster_id": "old"})"),
+                            answer_with(R"({"node_id": 3, "cluster_id": "old"})")}};
+  survey.answers[0].was_named = true;
+  EXPECT_EQ(survey.newest()->cluster_id, "restored");
+  for (Survey::Answer& answer : survey.answers) answer.was_named = true;
+  EXPECT_EQ(survey.newest()->cluster_id, "old");
+}
+
 TEST(Judge, FindsWhatIsWrongWithTheCluster) {
   expect_kinds({
       {R"({"nodes": [{}, {"up": false}, {"trouble": "disk full"}]})", "node_down node_degraded"},
