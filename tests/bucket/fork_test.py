@@ -75,12 +75,11 @@ class ForkTest(DirectoryCase):
         self.cli(node, "bucket", "checkpoint")
         timeline = self.backup(node)["timeline"]
         self.lose(node)
-        (self.bucket / "timelines" / "00000000000000aa").write_text("walrus timeline 1\n")  # as a failed attempt leaves it
+        (self.bucket / "timelines" / timeline).rename(self.bucket / "timelines" / "00000000000000aa")  # one lacks a marker, one checkpoints
         self.again(node, "--bucket", self.bucket, *SHORT)
         notice, = slowly(lambda: self.backup(node).get("notices"), "the notice")
         self.assertIn(f"backup of another cluster, in timeline {timeline}", notice)
         self.assertIn(notice, " ".join(self.cli(node, "status", "--wait", "60").split()))
-        (self.bucket / "timelines" / timeline).unlink()
         shutil.rmtree(self.bucket / timeline)
         slowly(lambda: not self.backup(node)["notices"], "the notice ends")
 

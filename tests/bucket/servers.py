@@ -98,11 +98,15 @@ class MemoryS3:
         return 206, memoryview(body)[first:last + 1]
 
     def page(self, query):
-        keys = [key for key in sorted(self.objects)
-                if key.startswith(query.get("prefix", "")) and key > query.get("continuation-token", "")]
+        prefix = query.get("prefix", "")
+        keys = {key for key in list(self.objects) if key.startswith(prefix)}
+        if "delimiter" in query:
+            keys = {prefix + "".join(key.removeprefix(prefix).partition("/")[:2]) for key in keys}
+        keys = [key for key in sorted(keys) if key > query.get("continuation-token", "")]
         keys, rest = keys[:self.page_keys], keys[self.page_keys:]
         more = f"true</IsTruncated><NextContinuationToken>{keys[-1]}</NextContinuationToken>" if rest else "false</IsTruncated>"
-        listed = "".join(f"<Contents><Key>{key}</Key></Contents>" for key in keys)
+        listed = "".join(f"<CommonPrefixes><Prefix>{key}</Prefix></CommonPrefixes>" if key.endswith("/") else
+                         f"<Contents><Key>{key}</Key></Contents>" for key in keys)
         return f"<ListBucketResult><IsTruncated>{more}{listed}</ListBucketResult>"
 
 

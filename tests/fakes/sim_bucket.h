@@ -78,7 +78,9 @@ class SimBucket : public Backend {
     Response page;
     for (auto at = objects.upper_bound(std::max(request.key, request.after));
          at != objects.end() && at->first.starts_with(request.key) && page.next.empty(); ++at) {
-      page.keys.push_back(at->first);
+      const std::size_t slash = request.shallow ? at->first.find('/', request.key.size()) : std::string::npos;
+      std::string key = slash == std::string::npos ? at->first : at->first.substr(0, slash + 1);
+      if (page.keys.empty() || page.keys.back() != key) page.keys.push_back(std::move(key));
       if (page.keys.size() == kSmallPage) page.next = at->first;
     }
     return page;

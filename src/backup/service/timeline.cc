@@ -27,7 +27,7 @@ std::set<Timeline> timelines_of_only_copies(const metadata::View& view) {
   return timelines;
 }
 
-/// Makes `known` list the other timelines that the bucket has now. Each marker is read once.
+/// Makes `known` list the other timelines whose markers the bucket has now. Each marker is read once.
 io::Flow<Status> read_ancestries(const Context& context, Timeline own, Ancestries& known) {
   WALRUS_CO_ASSIGN(const auto markers, co_await context.bucket.list(kMarkers));
   Ancestries listed;
@@ -52,16 +52,19 @@ std::vector<Timeline> successors_of(Timeline own, const Ancestries& others) {
   return successors;
 }
 
-/// Leaves out timelines without checkpoints: a failed attempt of this cluster may have written their markers.
+/// Goes by the folders, since a marker may be lost. Leaves out timelines without checkpoints, which a failed attempt of
+/// this cluster may have begun.
 io::Flow<Result<std::vector<Timeline>>> find_unrelated(const Context& context, const metadata::BackupState& state,
                                                        const Ancestries& others) {
   const auto is_own = [&state](Timeline timeline) {
     return timeline == state.timeline() || std::ranges::count(state.ancestors(), timeline) > 0;
   };
+  WALRUS_CO_ASSIGN(const auto folders, co_await context.bucket.top_folders());
   std::vector<Timeline> unrelated;
-  for (const auto& [other, ancestors] : others) {
+  for (const std::string& folder : folders) {
     if (unrelated.size() == kMaxReported) break;
-    if (is_own(other) || std::ranges::any_of(ancestors, is_own)) continue;
+    const Timeline other = parse_timeline(folder).value_or(state.timeline());
+    if (is_own(other) || (others.contains(other) && std::ranges::any_of(others.at(other), is_own))) continue;
     WALRUS_CO_ASSIGN(const auto checkpoints, co_await list_checkpoints(context.bucket, other));
     if (!checkpoints.empty()) unrelated.push_back(other);
   }

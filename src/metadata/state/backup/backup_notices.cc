@@ -39,8 +39,9 @@ std::vector<std::string> bucket_notices(const View& view) {
   for (const std::uint64_t timeline : state.unrelated()) {
     notices.push_back(fmt::format(
         "The bucket also has the backup of another cluster, in timeline {0:016x}. This cluster was not restored from "
-        "it, and a restore needs --timeline. If both clusters run, give each its own --bucket. If nobody needs that "
-        "backup, delete timelines/{0:016x} and {0:016x}/.",
+        "it. To restore it, start a node on a new directory with --restore-from and --timeline {0:016x}. If both "
+        "clusters run, give each its own --bucket. If nobody needs that backup, delete timelines/{0:016x} and "
+        "{0:016x}/.",
         timeline));
   }
   return notices;
