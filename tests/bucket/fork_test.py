@@ -83,6 +83,33 @@ class ForkTest(DirectoryCase):
         shutil.rmtree(self.bucket / timeline)
         slowly(lambda: not self.backup(node)["notices"], "the notice ends")
 
+    def test_a_running_cluster_goes_on_with_a_marker_that_is_written_by_hand(self):
+        node = self.start("--bucket", self.bucket, *OFTEN)
+        self.await_checkpoint(node)
+        marker, = self.bucket.glob("timelines/*")
+        marker.unlink()
+        self.await_error(node, f"lacks timelines/{marker.name}")
+        marker.write_text("walrus timeline 1\n")
+        self.await_checkpoint(node)
+        self.assertIn("can be restored", self.cli(node, "bucket", "check", self.bucket))
+
+    def test_a_topic_that_only_the_timeline_before_a_restore_has_is_not_called_gone(self):
+        node = self.start("--bucket", self.bucket)
+        self.cli(node, "topic", "create", "t")
+        put(node, "t", range(10))
+        _, timeline, *_, point = self.cli(node, "bucket", "checkpoint").replace(",", "").partition(": ")[2].split()
+        self.cli(node, "topic", "delete", "t", "--yes")
+        self.cli(node, "bucket", "checkpoint")
+        self.lose(node)
+        self.again(node, "--restore-from", self.bucket)
+        self.cli(node, "bucket", "checkpoint")
+        for words in [], ["--at", point]:
+            refusal = self.try_cli(node, "topic", "restore", "t", *words).stderr
+            self.assertIn(f"--restore-from, --timeline {timeline}, --at and --drill", refusal)
+        self.lose(node)
+        self.again(node, "--restore-from", self.bucket, "--timeline", timeline, "--at", point, "--drill")
+        self.assertEqual(Client([node]).values("t"), list(range(10)))
+
     def test_a_restored_cluster_says_that_an_object_is_missing(self):
         node = self.start("--bucket", self.bucket)
         self.tiered(node, "t")

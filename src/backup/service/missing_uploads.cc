@@ -106,8 +106,9 @@ io::Flow<Status> UnseenUploads::judge(const Context& context) const {
   if (gone.size() > names.size()) names.push_back(fmt::format("{} more partitions", gone.size() - names.size()));
   co_return fail(ErrorCode::kRefused,
                  fmt::format("the checkpoint lacks records that are gone from the bucket and that no node has: {}. "
-                             "Put the objects back, or trim or delete the topic. A trim also deletes the intact "
-                             "records before that offset, so copy those first",
+                             "Put the objects back, or trim or delete the topic. A trim deletes all records before "
+                             "that offset. So first run `walrus-cli bucket check`: if it names an earlier checkpoint "
+                             "without a fault, you can restore the records up to that one",
                              fmt::join(names, ", ")));
 }
 

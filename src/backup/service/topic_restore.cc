@@ -308,6 +308,17 @@ io::Flow<Result<std::string>> restore_from_checkpoint(const Context& context, me
   co_return reply + (existing ? tell_of_groups(request.topic, content, *view, *context.metadata.view()) : others);
 }
 
+/// The way to the checkpoints of the timeline before the cluster's own; empty if the bucket has none.
+io::Flow<std::string> tell_of_parent_timeline(const Context& context, const metadata::BackupState& state) {
+  if (state.ancestors().empty() || state.drill()) co_return "";
+  const Timeline parent = *state.ancestors().rbegin();
+  if (const auto names = co_await list_checkpoints(context.bucket, parent); names && names->empty()) co_return "";
+  co_return fmt::format(
+      ". Only this cluster's own timeline was searched. Earlier checkpoints are in timeline {0}: start another node "
+      "with --restore-from, --timeline {0}, --at and --drill, and copy the records from there",
+      timeline_name(parent));
+}
+
 }  // namespace
 
 io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore request) {
@@ -321,6 +332,9 @@ io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore
   const metadata::TopicPtr existing = request.new_name.empty() ? named : nullptr;
   if (existing && existing->deleted_at != 0) co_return co_await cancel_deletion(context, existing, request);
   Result<std::string> reply = co_await restore_from_checkpoint(context, view, existing, request);
+  if (!reply && reply.error().code == ErrorCode::kNotFound) {
+    reply.error().detail += co_await tell_of_parent_timeline(context, view->backup().state);
+  }
   if (reply || !named || named->deleted_at == 0) co_return reply;
   co_return fail(reply.error().code,
                  fmt::format("{}. The deletion of {} is still pending. To cancel it: {}", reply.error().message(),
