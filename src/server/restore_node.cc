@@ -164,7 +164,10 @@ Status check_no_unfinished_restore(const Config& config) {
 }
 
 std::string restore_advice(const Config& config) {
-  if (!config.restore) return "";
+  if (!config.restore) {
+    return ". Check --data-dir and --join. If this node is left from before a restore, leave it stopped, but keep its "
+           "directory: it may have records that the backup lacks";
+  }
   return ". This node was restored, and may have the only replica of later records. If the other node is left from "
          "the old cluster, stop that one, and start this one again. Each node with --restore-from begins a cluster of "
          "its own: if several were restored, keep one, and start the others with empty directories and --bucket. Then "

@@ -21,7 +21,7 @@ Status restore_node(const Config& config);
 /// node that belongs to a cluster already only logs a warning.
 Status check_no_unfinished_restore(const Config& config);
 
-/// What to add to the error of a node that finds another cluster at a join address. Empty without --restore-from.
+/// What to add to the error of a node that finds another cluster at a join address.
 std::string restore_advice(const Config& config);
 
 }  // namespace walrus::server
