@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "base/text_encoding.h"
+#include "metadata/state/backup/backup.h"
 
 namespace walrus::server {
 namespace {
