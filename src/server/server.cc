@@ -142,7 +142,7 @@ bool prepare_for_kafka(const metadata::View& view, const ThreadContext& context)
 }  // namespace
 
 void Server::serve_kafka_when_ready() {
-  if (serves_kafka_ || node_->view()->version() == 0) return;
+  if (serves_kafka_ || stop_.in_flight() || node_->view()->version() == 0) return;  // a stop closes the ports
   // Whoever has seen that the node is ready may connect at once: what is left to prepare usually takes milliseconds.
   for (const auto& port : kafka_ports_) port->listen();
   if (!prepare_for_kafka(*node_->view(), *thread_context_)) return;

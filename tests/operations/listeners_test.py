@@ -1,5 +1,6 @@
 """Networks as people have them: several listeners, what the log says of clients that are refused, and odd names."""
 
+import signal
 import socket
 import ssl
 import types
@@ -36,6 +37,22 @@ class ListenersTest(VersionsCase):
     def test_nodes_that_advertise_one_address_say_so(self):
         nodes = self.start_cluster(2, "--kafka-advertise", "balancer.example:9092")
         self.await_log(nodes[0], "node 2 advertises balancer.example:9092 to Kafka clients, as this one does")
+
+    def test_a_node_that_gets_the_metadata_while_it_stops_leaves_its_kafka_port_closed(self):
+        *others, node = self.start_cluster(3)
+        for _ in range(4):  # the metadata must arrive within the quarter of a second that the stop takes
+            node.process.kill()
+            node.process.wait()
+            for other in others:
+                self.freeze(other)
+            self.launch(node, first=others[0])
+            until(node.metrics, "the node answers")
+            node.process.terminate()
+            self.await_log(node, "stopping")
+            for other in others:
+                other.process.send_signal(signal.SIGCONT)
+            self.await_exit(node, 0)
+            self.assertNotIn("Kafka clients can connect", self.log(node))
 
     def test_the_cli_tells_wrong_ports_from_a_missing_certificate(self):
         self.authority("ca")
