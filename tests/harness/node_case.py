@@ -5,6 +5,7 @@ import pathlib
 import signal
 import subprocess
 import tempfile
+import time
 import unittest
 
 from kafka_port import KafkaPort
@@ -14,6 +15,14 @@ WALRUSD, WALRUS_CLI = os.environ["WALRUSD"], os.environ["WALRUS_CLI"]
 for variable in [name for name in os.environ if name.startswith("WALRUS_")]:
     del os.environ[variable]
 ROOT_PASSWORD = "root's password"
+
+
+def validity(days):
+    """The flags of `openssl x509` for a certificate that expires in so many days. Since 3.4 it refuses a negative -days."""
+    if days >= 0 or "-not_after" not in subprocess.getoutput("openssl x509 -help"):
+        return ["-days", str(days)]
+    begin, end = (time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + each * 86400)) for each in (days - 1, days))
+    return ["-not_before", begin, "-not_after", end]
 
 
 class NodeCase(unittest.TestCase):
@@ -113,11 +122,11 @@ class NodeCase(unittest.TestCase):
                                "-keyout", f"{path}.key", "-utf8", "-multivalue-rdn", "-subj", subject or f"/CN={name}",
                                *(word for each in extensions for word in ("-addext", each)))
         signer = ["-CA", self.folder / f"{ca}.crt", "-CAkey", self.folder / f"{ca}.key"] if ca else ["-key", f"{path}.key"]
-        self.openssl("x509", "-req", *signer, "-copy_extensions", "copy", "-days", str(days), "-out", f"{path}.crt", stdin=request)
+        self.openssl("x509", "-req", *signer, "-copy_extensions", "copy", *validity(days), "-out", f"{path}.crt", stdin=request)
         return self.folder / f"{name}.crt"
 
     def authority(self, name, ca=None):
-        return self.certificate(name, ca, extensions=["basicConstraints=critical,CA:TRUE"])
+        return self.certificate(name, ca, extensions=["basicConstraints=critical,CA:TRUE", "keyUsage=critical,keyCertSign"])
 
     def own(self, name, *between):
         """The flags with which a program shows this certificate."""
