@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/refusal_log.h"
+#include "protocol/refusal_texts.h"
 #include "protocol/topic_name.h"
 
 namespace walrus::http {
@@ -38,7 +39,9 @@ io::Flow<std::optional<Refusal>> admit(const Match& match, Exchange& exchange, I
   if (match.route == nullptr) co_return Refusal{{ErrorCode::kUnsupported, "only " + match.allowed}, 405, match.allowed};
   const Route& route = *match.route;
   if (route.exposure == Exposure::kProbe) co_return std::nullopt;
-  if (only_monitoring && !route.is_monitoring()) co_return Refusal{{ErrorCode::kOverloaded, "too many connections"}};
+  if (only_monitoring && !route.is_monitoring()) {
+    co_return Refusal{{ErrorCode::kOverloaded, protocol::kTooManyConnections}};
+  }
   if (auto refusal = check_transport(route, exchange, identity)) {
     log_refusal(fmt::format("HTTP client {}: {}", exchange.caller->address, refusal->error.detail));
     co_return refusal;
