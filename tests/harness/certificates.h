@@ -16,7 +16,7 @@ class Certificates {
     std::string name;  ///< common name, and that of the files
     std::string ca = "ca";
     std::string hosts = "DNS:localhost,IP:127.0.0.1";  ///< empty: none
-    int days = 30;                                     ///< validity, counted from yesterday; -1: expired
+    bool expired = false;                              ///< otherwise it is valid for 30 days
   };
   void make(const Wanted& wanted) const;
 

@@ -29,31 +29,26 @@ struct Agreed {
 
 class TlsSessions : public ::testing::Test {
  protected:
-  static void SetUpTestSuite() {
-    folder = new test::TempDir;
-    certificates = new test::Certificates(folder->path());
-    for (const char* ca : {"ca", "clients", "stranger"}) certificates->make_ca(ca);
-    certificates->make({.name = "node"});
-    certificates->make({.name = "elsewhere", .hosts = "DNS:elsewhere.example"});
-    certificates->make({.name = "old", .days = -1});
-    certificates->make({.name = "alice", .ca = "clients", .hosts = ""});
-    certificates->make({.name = "mallory", .ca = "stranger", .hosts = ""});
-  }
-  static void TearDownTestSuite() {
-    delete certificates;
-    delete folder;
+  // Not in SetUpTestSuite(): if that fails, ctest reports the suite's tests as skipped.
+  TlsSessions() {
+    for (const char* ca : {"ca", "clients", "stranger"}) certificates_.make_ca(ca);
+    certificates_.make({.name = "node"});
+    certificates_.make({.name = "elsewhere", .hosts = "DNS:elsewhere.example"});
+    certificates_.make({.name = "old", .expired = true});
+    certificates_.make({.name = "alice", .ca = "clients", .hosts = ""});
+    certificates_.make({.name = "mallory", .ca = "stranger", .hosts = ""});
   }
 
-  static TlsFiles files(const std::string& name, const std::string& ca) {
+  TlsFiles files(const std::string& name, const std::string& ca) const {
     TlsFiles files;
-    if (!name.empty()) files = {.certificate = certificates->certificate(name), .key = certificates->key(name)};
-    if (!ca.empty()) files.ca = certificates->certificate(ca);
+    if (!name.empty()) files = {.certificate = certificates_.certificate(name), .key = certificates_.key(name)};
+    if (!ca.empty()) files.ca = certificates_.certificate(ca);
     return files;
   }
-  static std::shared_ptr<const TlsContext> server(const std::string& name, OtherSide clients = OtherSide::kUnknown) {
+  std::shared_ptr<const TlsContext> server(const std::string& name, OtherSide clients = OtherSide::kUnknown) const {
     return TlsContext::for_server(files(name, "clients"), clients).value();
   }
-  static std::shared_ptr<const TlsContext> client(const std::string& name = "", const std::string& ca = "ca") {
+  std::shared_ptr<const TlsContext> client(const std::string& name = "", const std::string& ca = "ca") const {
     return TlsContext::for_client(files(name, ca)).value();
   }
 
@@ -83,8 +78,8 @@ class TlsSessions : public ::testing::Test {
     return {.client = client_->why(), .server = server_->why()};
   }
 
-  static inline test::TempDir* folder = nullptr;
-  static inline test::Certificates* certificates = nullptr;
+  test::TempDir folder_;
+  test::Certificates certificates_{folder_.path()};
   int sockets_[2] = {-1, -1};
   std::unique_ptr<TlsSession> client_;
   std::unique_ptr<TlsSession> server_;
@@ -162,15 +157,15 @@ TEST_F(TlsSessions, AreTakenFromFilesAsPeopleSaveThem) {
     std::ifstream file(path);
     return std::string(std::istreambuf_iterator<char>(file), {});
   };
-  const std::string certificate = text_of(certificates->certificate("node"));
-  const std::string both = certificate + text_of(certificates->key("node"));
+  const std::string certificate = text_of(certificates_.certificate("node"));
+  const std::string both = certificate + text_of(certificates_.key("node"));
   std::string windows;
   std::string wide = "\xff\xfe";
   for (const char c : both) {
     windows += c == '\n' ? "\r\n" : std::string(1, c);
     wide += {c, '\0'};
   }
-  const std::string path = folder->path() / "saved.pem";
+  const std::string path = folder_.path() / "saved.pem";
   for (const std::string& saved : {both, "\xef\xbb\xbf" + windows, wide, "\n\n" + both + "\n\n"}) {
     std::ofstream(path, std::ios::trunc) << saved;
     const auto context = TlsContext::for_server({.certificate = path}, OtherSide::kUnknown);
@@ -178,10 +173,10 @@ TEST_F(TlsSessions, AreTakenFromFilesAsPeopleSaveThem) {
   }
   const std::pair<std::string, const char*> wrong[] = {
       {certificate, "has no private key"},
-      {text_of(certificates->key("node")), "has no certificate"},
+      {text_of(certificates_.key("node")), "has no certificate"},
       {"not a certificate", "no PEM file"},
       {certificate.substr(0, certificate.size() / 2) + "-----END CERTIFICATE-----\n", "damaged"},
-      {certificate + text_of(certificates->key("old")), "key"}};
+      {certificate + text_of(certificates_.key("old")), "key"}};
   for (const auto& [saved, cause] : wrong) {
     std::ofstream(path, std::ios::trunc) << saved;
     const auto context = TlsContext::for_server({.certificate = path}, OtherSide::kUnknown);
