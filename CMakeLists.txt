@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25...4.4)  # written for 4.4; packages and the image are built with Debian 12's
-project(walrus VERSION 0.4.0 LANGUAGES CXX)
+project(walrus VERSION 0.5.0 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

@@ -1,4 +1,4 @@
-# ./dev package && docker build -t walrus:0.4.0 -f packaging/container/Dockerfile build/dist
+# ./dev package && docker build -t walrus:0.5.0-dev -f packaging/container/Dockerfile build/dist
 FROM debian:13-slim AS archive
 COPY walrus-*-linux-*.tar.gz /walrus.tar.gz
 RUN mkdir /opt/walrus && tar -xzf /walrus.tar.gz -C /opt/walrus --strip-components=1 --exclude=share

@@ -3,7 +3,7 @@
 name: walrus
 
 x-node: &node
-  image: walrus:0.4.0
+  image: walrus:0.5.0-dev
   read_only: true
   cap_drop: [ALL]
   restart: unless-stopped

@@ -96,7 +96,7 @@ spec:
             matchLabels: {app.kubernetes.io/name: walrus}
       initContainers:
         - name: check-replicas
-          image: walrus:0.4.0
+          image: walrus:0.5.0-dev
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError  # the pod's status says why it has exited
           securityContext:
@@ -182,7 +182,7 @@ spec:
             - {name: data, mountPath: /var/lib/walrus}
       containers:
         - name: walrusd
-          image: walrus:0.4.0
+          image: walrus:0.5.0-dev
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError  # the pod's status says why it has exited
           securityContext:

@@ -7,6 +7,7 @@ RELEASED_WITH_TRANSACTIONS=55f43fe
 RELEASED_AS_0_2_0=5c9d7ba
 RELEASED_WITH_MIRRORS=36d3a78
 RELEASED_AS_0_3_0=dc7faf19
+RELEASED_AS_0_4_0=ab4b33e1
 
 released_walrusd() { printf '%s/build/release/src/server/walrusd\n' "$(build_dir "released-$1")"; }
 
@@ -30,7 +31,7 @@ dev_upgrade() {
   local commit
   build dev walrusd walrus-cli secured_test walrus_store_package walrus_client_package
   for commit in "$FIRST_RELEASE" "$RELEASED_WITH_KAFKA" "$RELEASED_WITH_TRANSACTIONS" "$RELEASED_AS_0_2_0" "$RELEASED_WITH_MIRRORS" \
-    "$RELEASED_AS_0_3_0"; do
+    "$RELEASED_AS_0_3_0" "$RELEASED_AS_0_4_0"; do
     step "building $commit" build_released "$commit"
   done
   step "the examples of $FIRST_RELEASE, with today's libraries" \
@@ -44,4 +45,5 @@ dev_upgrade() {
   step "node by node from $RELEASED_AS_0_2_0" upgrade_test rolling_test "$RELEASED_AS_0_2_0"
   step "node by node from $RELEASED_WITH_MIRRORS, and back" upgrade_test rolling_test "$RELEASED_WITH_MIRRORS" --hold-level
   step "node by node from $RELEASED_AS_0_3_0, and back" upgrade_test rolling_test "$RELEASED_AS_0_3_0" --hold-level
+  step "node by node from $RELEASED_AS_0_4_0, and back" upgrade_test rolling_test "$RELEASED_AS_0_4_0" --hold-level
 }

@@ -18,7 +18,7 @@ func must[T any](value T, err error) T {
 
 func main() {
 	ctx := context.Background()
-	broker := must(kafka.Run(ctx, "walrus:0.4.0"))
+	broker := must(kafka.Run(ctx, "walrus:0.5.0-dev"))
 	defer broker.Terminate(ctx)
 	client := must(kgo.NewClient(kgo.SeedBrokers(must(broker.Brokers(ctx))...), kgo.AllowAutoTopicCreation(),
 		kgo.ConsumerGroup("test"), kgo.ConsumeTopics("greetings")))

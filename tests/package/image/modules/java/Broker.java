@@ -27,7 +27,7 @@ public class Broker {
   }
 
   public static void main(String[] arguments) {
-    var image = DockerImageName.parse("walrus:0.4.0");
+    var image = DockerImageName.parse("walrus:0.5.0-dev");
     try (var broker = new KafkaContainer(image.asCompatibleSubstituteFor("apache/kafka")).withListener("localhost:19092")) {
       broker.start();
       writeAndRead(broker.getBootstrapServers());

@@ -2,7 +2,7 @@
 import { KafkaContainer } from "@testcontainers/kafka";
 import kafkajs from "kafkajs";
 
-const broker = await new KafkaContainer("walrus:0.4.0").start();
+const broker = await new KafkaContainer("walrus:0.5.0-dev").start();
 const brokers = [`${broker.getHost()}:${broker.getMappedPort(9093)}`];
 const kafka = new kafkajs.Kafka({ brokers, logLevel: kafkajs.logLevel.NOTHING });
 const producer = kafka.producer();

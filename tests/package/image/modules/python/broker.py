@@ -3,7 +3,7 @@
 from confluent_kafka import Consumer, Producer
 from testcontainers.kafka import KafkaContainer
 
-with KafkaContainer("walrus:0.4.0") as broker:
+with KafkaContainer("walrus:0.5.0-dev") as broker:
     servers = {"bootstrap.servers": broker.get_bootstrap_server()}
     producer = Producer(servers)
     producer.produce("greetings", "hello")
