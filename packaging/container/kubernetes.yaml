@@ -3,6 +3,20 @@
 # The console: kubectl port-forward walrus-0 9190, then http://127.0.0.1:9190/.
 # The admission policies at the end need Kubernetes 1.30 and rights outside the namespace. The nodes run without them, too.
 ---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: walrus
+spec:
+  podSelector:
+    matchLabels: {app.kubernetes.io/name: walrus}
+  policyTypes: [Ingress]
+  ingress:
+    - from:  # only nodes reach the internal port
+        - podSelector:
+            matchLabels: {app.kubernetes.io/name: walrus}
+    - ports: [{port: 1, endPort: 5999}, {port: 6001, endPort: 65535}, {protocol: UDP}]
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -206,7 +220,7 @@ spec:
             - {name: WALRUS_SHARDS, value: "1"}
             - name: WALRUS_MEMORY_BYTES
               valueFrom:
-                resourceFieldRef: {containerName: walrusd, resource: requests.memory}
+                resourceFieldRef: {containerName: walrusd, resource: limits.memory}
             - name: WALRUS_RACK
               valueFrom:
                 fieldRef: {fieldPath: spec.nodeName}
@@ -226,6 +240,8 @@ spec:
             tcpSocket: {port: admin}
             failureThreshold: 6
           resources:
+            limits:
+              memory: 1Gi
             requests:
               cpu: "2"
               memory: 1Gi

@@ -66,14 +66,20 @@ class AccessTest(ReleaseCase):
         wanted["topics"][0] |= {"partitions": 8, "config": {"retention.ms": 86400000, "min.cleanable.dirty.ratio": 0.25}}
         wanted["users"][1] = {"name": "other", "absent": True}
         wanted["acls"] = [wanted["acls"][0] | {"operations": ["write"], "absent": True}]
+        self.assertRaises(AssertionError, self.helm, "upgrade", **values)
+        self.assertIn("604800000", self.cli("topic", "describe", "orders", "--json"))
+        wanted["topics"][0]["deleteRecords"] = True
         for _ in range(2):
             self.helm("upgrade", **values)
         self.assertNotIn("other", self.cli("user", "list"))
         self.assertIn("86400000", self.cli("topic", "describe", "orders#7", "--json"))
         self.log_in("shop", "changed")
         self.assertRaisesRegex(AssertionError, "write", self.cli, "put", "orders", "refused")
-        self.tool("helm", "rollback", "walrus", "2")  # to fewer partitions, which a topic cannot have
-        self.cli("put", "orders#7", "again")
+        self.tool("helm", "rollback", "walrus", "2")
+        self.assertRaisesRegex(AssertionError, "write", self.cli, "put", "orders", "refused")
+        self.log_in("admin", "secret")
+        self.assertNotIn("other", self.cli("user", "list"))
+        self.assertIn("86400000", self.cli("topic", "describe", "orders#7", "--json"))
         self.assertEqual(self.cli("get", "orders#5"), "kept\n")
 
     def test_revoked_access_stays_revoked_when_older_jobs_run_late(self):

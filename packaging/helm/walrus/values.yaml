@@ -1,4 +1,4 @@
-# The manual is docs/operating/kubernetes.md. The chart creates no Secret; it uses those that you name.
+# The manual is docs/operating/kubernetes.md. The chart creates one Secret, with the join token; it uses the others that you name.
 image:
   repository: walrus
   tag: ""                  # default: the chart's appVersion
@@ -15,7 +15,7 @@ storage:                   # a later change takes the steps of docs/operating/ku
   wal:                     # a second volume, for the write-ahead logs
     size: ""               # 1Gi for each shard, or more
     className: ""
-resources:                 # a node stays within the limit of its memory, or else within the request
+resources:                 # without a limit of memory, the request is the limit
   requests: {cpu: "2", memory: 1Gi}
 shards: 1                  # half of the cores that it requests
 
@@ -30,9 +30,12 @@ tls:
 
 users:
   adminSecret: ""          # with username and password of the first administrator; then everybody must log in
+joinToken:                 # by which a pod with an empty volume proves that it may join
+  secret: ""               # with the key token. Name one if Argo CD or helm template renders the chart
+  create: true             # otherwise, the chart makes one
 
 provisioning:              # a Job applies these after each installation and upgrade
-  topics: []               # {name, partitions, replicas, config}
+  topics: []               # {name, partitions, replicas, config, deleteRecords}
   users: []                # {name, secret, key, bytesPerSecond, absent}
   acls: []                 # {user, operations, resource, name or prefix, deny, host, absent}
   # checkOutdated: true    # a Job asks the API whether newer values have replaced its own. It needs a Role. Default: as checkReplicas
@@ -65,7 +68,8 @@ console:
     allowAnonymous: false  # show the console without users.adminSecret
 
 networkPolicy:
-  enabled: false           # only nodes reach the internal port
+  internalPort: true       # only nodes reach the internal port
+  enabled: false           # besides, close all ports but those of clients and the console
   clients: []              # peers that reach the Kafka and text ports; default: all
   admin: []                # peers that reach the console and /metrics; default: all
 

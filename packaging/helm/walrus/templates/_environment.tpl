@@ -33,7 +33,7 @@
 {{- if or ((.resources).limits).memory ((.resources).requests).memory }}
 - name: WALRUS_MEMORY_BYTES
   valueFrom:
-    resourceFieldRef: {containerName: walrusd, resource: {{ if (.resources.limits).memory }}limits{{ else }}requests{{ end }}.memory}
+    resourceFieldRef: {containerName: walrusd, resource: limits.memory}
 {{- end }}
 {{- if (.storage.wal).size }}
 - {name: WALRUS_WAL_DIR, value: /var/lib/walrus-wal}
@@ -65,6 +65,9 @@
 - {name: WALRUS_TLS_CLIENT_CA, value: /etc/walrus/client-ca/ca.crt}
 {{- end }}
 
+{{- if include "walrus.joinTokenSecret" $ }}
+- {name: WALRUS_JOIN_TOKEN_FILE, value: /etc/walrus/join/token}
+{{- end }}
 {{- with .users.adminSecret }}
 {{- template "walrus.fromSecret" (list "ADMIN_NAME" . "username") }}
 {{- template "walrus.fromSecret" (list "ADMIN_PASSWORD" . "password") }}

@@ -68,3 +68,18 @@
 {{- define "walrus.jobAsksApi" }}
 {{- if dig "provisioning" "checkOutdated" (dig "checkReplicas" true .Values.AsMap) .Values.AsMap }}true{{ end }}
 {{- end }}
+
+{{/* The Secret with the join token; empty if there is none. */}}
+{{- define "walrus.joinTokenSecret" -}}
+{{- $values := .Values.joinToken | default dict }}
+{{- if $values.secret }}{{ $values.secret }}{{ else if dig "create" true $values }}{{ include "walrus.name" . }}-join-token{{ end }}
+{{- end }}
+
+{{/* The kubelet counts a pod's page cache as used memory, and may evict a pod that has no limit for it. */}}
+{{- define "walrus.resources" }}
+{{- $resources := deepCopy (.Values.resources | default dict) }}
+{{- with ($resources.requests).memory }}
+{{- $_ := set $resources "limits" (merge ($resources.limits | default dict) (dict "memory" .)) }}
+{{- end }}
+{{- toYaml $resources }}
+{{- end }}

@@ -1,4 +1,5 @@
-{{- if (.Values.networkPolicy).enabled }}
+{{- $closesAll := (.Values.networkPolicy).enabled }}
+{{- if or $closesAll (dig "internalPort" true (.Values.networkPolicy | default dict)) }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -12,6 +13,9 @@ spec:
     - from:  # only nodes reach the internal port
         - podSelector:
             matchLabels: {{ include "walrus.selector" . }}
+    {{- if not $closesAll }}
+    - ports: [{port: 1, endPort: 5999}, {port: 6001, endPort: 65535}, {protocol: UDP}]
+    {{- else }}
     - ports: [{port: 9091}]
       from:
         - podSelector:
@@ -26,5 +30,6 @@ spec:
       {{- end }}
     {{- if .Values.external.type }}
     - ports: [{port: 9094}]
+    {{- end }}
     {{- end }}
 {{- end }}

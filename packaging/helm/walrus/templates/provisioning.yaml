@@ -7,7 +7,7 @@ is outdated stops between them.
 {{- $steps := list }}
 {{- range .topics }}
 {{- $topic := dict "name" .name "config" (merge (pick . "partitions" "replicas") (.config | default dict)) }}
-{{- $steps = append $steps (list "topic" (dict "topics" (list $topic) | toJson)) }}
+{{- $steps = append $steps (concat (list "topic" (dict "topics" (list $topic) | toJson)) (empty .deleteRecords | ternary list (list "--yes"))) }}
 {{- end }}
 {{- $deleted := list }}
 {{- range .users }}{{ if .absent }}{{ $deleted = concat $deleted (list .name (trimPrefix "User:" .name)) }}{{ end }}{{ end }}
@@ -56,7 +56,8 @@ data:
 {{- /*
 kubectl apply neither changes a Job nor repeats one that has finished. So each set of values has two. The first stays, and
 shows the result. The second is deleted when it ends, so that every kubectl apply creates it again. Helm and Argo CD repeat
-the first as a hook, and install no hook of the kind "test".
+the first as a hook, and install no hook of the kind "test". A rollback runs neither: it must not undo a revocation, or
+shorten a retention.
 */}}
 {{- range $repeats := empty $job | ternary list (list false true) }}
 {{- with $ }}
@@ -67,7 +68,7 @@ metadata:
   name: {{ $job }}{{ if $repeats }}-2{{ end }}
   {{- template "walrus.labels" . }}
   annotations:
-    helm.sh/hook: {{ $repeats | ternary "test" "post-install,post-upgrade,post-rollback" }}
+    helm.sh/hook: {{ $repeats | ternary "test" "post-install,post-upgrade" }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
   {{- if $repeats }}

@@ -1,4 +1,4 @@
-{{- $secrets := dict "tls" (include "walrus.tlsSecret" .) "client-ca" .Values.tls.clientCaSecret "bucket-ca" .Values.bucket.caSecret "mirrors" .Values.mirrorSecret "oidc" .Values.oidcSecret }}
+{{- $secrets := dict "tls" (include "walrus.tlsSecret" .) "client-ca" .Values.tls.clientCaSecret "bucket-ca" .Values.bucket.caSecret "mirrors" .Values.mirrorSecret "oidc" .Values.oidcSecret "join" (include "walrus.joinTokenSecret" .) }}
 {{- $claims := include "walrus.claims" . | fromYaml }}
 {{- $readsRack := eq (include "walrus.rackSource" .) "api" }}
 {{- $checksReplicas := dig "checkReplicas" true .Values.AsMap }}
@@ -94,7 +94,7 @@ spec:
             tcpSocket: {port: admin}
             failureThreshold: 6
           resources:
-            {{- toYaml .Values.resources | nindent 12 }}
+            {{- include "walrus.resources" . | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/walrus}
             {{- if $claims.wal }}
