@@ -5,6 +5,7 @@
 
 #include "backup/format/check.h"
 #include "backup/format/choice.h"
+#include "backup/format/damage_notes.h"
 #include "cli/api.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
@@ -46,8 +47,10 @@ io::Flow<Result<ExitStatus>> print_checkpoints(object_store::Bucket& bucket, boo
   std::string notes;
   for (const auto& [timeline, listing] : catalog) {
     const std::string name = backup::timeline_name(timeline);
+    WALRUS_CO_ASSIGN(const auto damaged, co_await backup::find_damaged_checkpoints(bucket, listing.checkpoints));
     for (const auto& each : listing.checkpoints) {
-      rows.push_back({name, backup::time_text(each.time_ms), each.complete ? "complete" : "partial"});
+      const char* const state = each.complete ? "complete" : "partial";
+      rows.push_back({name, backup::time_text(each.time_ms), damaged.contains(each.version) ? "damaged" : state});
     }
     if (!listing.has_marker) notes += backup::lost_marker_text(timeline) + ".\n";
     if (listing.from_partial) notes += name + " may lack records: it was restored from a partial checkpoint.\n";

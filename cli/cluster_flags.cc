@@ -62,11 +62,13 @@ void add_on_call_commands(CLI::App& app, CommandLine& line) {
 }
 
 void add_node(CLI::App& app, CommandLine& line) {
-  auto* node = add_family(app, line, Command::kNode, "node", "the nodes of the cluster: list, drain, remove");
+  auto* node = add_family(app, line, Command::kNode, "node", "the nodes of the cluster: list, token, drain, remove");
   const auto add = [&](NodeOptions::Action action, const char* name, const char* description) {
     return add_command(*node, line.node.action, action, name, description);
   };
   add_json_flag(add(NodeOptions::Action::kList, "list", "print the state of each node and its replicas"),
+                line.node.json);
+  add_json_flag(add(NodeOptions::Action::kToken, "token", "print the secret that a new node needs to join"),
                 line.node.json);
   auto* drain = add(NodeOptions::Action::kDrain, "drain", "move all partitions and replicas off a node");
   drain->add_flag("--cancel", line.node.cancel, "stop draining the node");

@@ -125,6 +125,12 @@ ExitStatus change_node(client::Connection& connection, const NodeOptions& option
   return done ? print_node_change(before, options) : report(done.error(), RequestKind::kOther, {});
 }
 
+ExitStatus print_join_token(client::Connection& connection, const NodeOptions& options) {
+  const auto reply = call_api(connection, "POST", api_path({"cluster", "join-token"}));
+  if (!reply) return report(reply.error(), RequestKind::kOther, {});
+  return options.json ? print_json(*reply) : print_text(cell_of(*reply, "token") + "\n");
+}
+
 }  // namespace
 
 std::string node_table(const std::string& json) {
@@ -147,6 +153,7 @@ std::string node_table(const std::string& json) {
 }
 
 ExitStatus run_node(client::Connection& connection, const NodeOptions& options) {
+  if (options.action == NodeOptions::Action::kToken) return print_join_token(connection, options);
   if (options.action != NodeOptions::Action::kList) return change_node(connection, options);
   const auto nodes = connection.nodes();
   if (!nodes) return report(nodes.error(), RequestKind::kOther, {});

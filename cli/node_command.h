@@ -10,7 +10,7 @@
 namespace walrus::cli {
 
 struct NodeOptions {
-  enum class Action : std::uint8_t { kList, kDrain, kRemove };
+  enum class Action : std::uint8_t { kList, kDrain, kRemove, kToken };
   Action action = Action::kList;
   std::uint64_t node = 0;
   bool json = false;       ///< with list: as the server sent it

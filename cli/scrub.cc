@@ -19,6 +19,7 @@ namespace walrus::cli {
 namespace {
 
 constexpr auto kScrubPoll = std::chrono::milliseconds(250);
+constexpr auto kBucketOutage = std::chrono::seconds(20);
 
 struct BegunScrub {
   client::Options node;
@@ -69,6 +70,27 @@ std::string await_scrub(const BegunScrub& begun, bool& clean) {
   }
 }
 
+/// As await_scrub(), for the bucket. One node scrubs it for all, and each knows how far that has come.
+std::string await_bucket_scrub(const BegunScrub& begun, bool& clean) {
+  client::Connection connection(begun.node);
+  for (auto worked = std::chrono::steady_clock::now();; std::this_thread::sleep_for(kScrubPoll)) {
+    const auto reply = connection.metrics();
+    if (!reply) return "it is unknown how far the scrub has come: " + reply.error().text;
+    const auto now = nlohmann::json::parse(*reply, nullptr, false);
+    if (value_at(now, "/backup/scrub/running") != true) {
+      const std::uint64_t damaged = number_at(now, "/backup/scrub/damaged_uploads");
+      clean = damaged == 0;
+      return clean ? "finished; no damage"
+                   : fmt::format("finished; damaged uploads: {}; `status` names those that are not repaired", damaged);
+    }
+    const nlohmann::json error = value_at(now, "/backup/error");
+    const bool has_leader = value_at(now, "/leader_id").is_number();
+    if (has_leader && !error.is_string()) worked = std::chrono::steady_clock::now();
+    if (std::chrono::steady_clock::now() - worked < kBucketOutage) continue;
+    return "the scrub is held up: " + (error.is_string() ? printable(error.get<std::string>()) : "no Raft leader");
+  }
+}
+
 }  // namespace
 
 ExitStatus run_scrub(const client::Options& connection, const ScrubOptions& options) {
@@ -103,7 +125,16 @@ ExitStatus run_scrub(const client::Options& connection, const ScrubOptions& opti
     if (printed != ExitStatus::kOk) return printed;
     all_clean = all_clean && clean;
   }
-  const ExitStatus printed = options.json ? print_json({{"ok", all_clean}, {"nodes", nodes}}) : ExitStatus::kOk;
+  OrderedJson json{{"ok", all_clean}, {"nodes", nodes}};
+  ExitStatus printed = ExitStatus::kOk;
+  if (!begun.empty() && value_at(begun.back().before, "/backup/scrub").is_object()) {
+    bool clean = !options.wait;
+    const std::string outcome = options.wait ? await_bucket_scrub(begun.back(), clean) : "the scrub has begun";
+    json["ok"] = all_clean = all_clean && clean;
+    json["bucket"] = {{"ok", clean}, {"outcome", outcome}};
+    if (!options.json) printed = print_text("bucket: " + outcome + "\n");
+  }
+  if (options.json) printed = print_json(json);
   if (all_clean) return printed;
   return has_reached_any(replies) ? ExitStatus::kRefused : ExitStatus::kUnreachable;
 }

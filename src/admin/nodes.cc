@@ -6,6 +6,7 @@
 #include <ranges>
 #include <utility>
 
+#include "metadata/state/access/cluster_secret.h"
 #include "metadata/state/feature_level.h"
 #include "metadata/state/nodes/placement.h"
 #include "metadata/state/uuid_bytes.h"
@@ -223,6 +224,15 @@ io::Flow<Status> remove_node(Call call, NodeId node, bool lose_data) {
                             node, thin));
   };
   return change_cluster(std::move(call), access::Action::kAlterCluster, {}, plan);
+}
+
+io::Flow<Result<std::string>> join_token(Call call) {
+  WALRUS_CO_ASSIGN(const metadata::ViewPtr view, co_await current_view(call, access::Action::kAlterCluster));
+  Result<std::string> token = metadata::cluster_secret_of(*view);
+  if (token->empty()) {
+    token = fail(ErrorCode::kUnavailable, "the cluster gets its secret when its metadata level has reached 16");
+  }
+  co_return call.audited(std::move(token));
 }
 
 }  // namespace walrus::admin

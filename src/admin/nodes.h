@@ -42,4 +42,7 @@ io::Flow<Status> set_draining(Call call, NodeId node, bool draining);
 /// `lose_data`: even if the node has the only replica of some segments.
 io::Flow<Status> remove_node(Call call, NodeId node, bool lose_data);
 
+/// What a new node needs to join. Whoever has it can read and change everything, so the call is audited.
+io::Flow<Result<std::string>> join_token(Call call);
+
 }  // namespace walrus::admin

@@ -91,7 +91,8 @@ std::vector<TopicConfig> all_configs(const metadata::View& view, const TopicConf
   unset.merge(metadata::configs_of_options({}));
   if (metadata::asks_for_flushes(set)) unset[std::string(metadata::kFsyncConfig)] = "always";
   unset["min.insync.replicas"] = std::to_string(metadata::fewest_replicas(view.nodes(), replicas) / 2 + 1);
-  if (metadata::has_bucket(view)) unset["remote.storage.enable"] = "true";
+  const TopicConfigs chosen = metadata::with_defaults(set, inherited);
+  if (metadata::has_bucket(view) && metadata::asks_for_tiering(chosen)) unset["remote.storage.enable"] = "true";
   if (const auto both = set.find("message.timestamp.difference.max.ms"); both != set.end()) {
     unset["message.timestamp.after.max.ms"] = unset["message.timestamp.before.max.ms"] = both->second;
   }
@@ -104,7 +105,6 @@ std::vector<TopicConfig> all_configs(const metadata::View& view, const TopicConf
                        .type = known.type,
                        .help = known.help};
   }
-  const TopicConfigs chosen = metadata::with_defaults(set, inherited);
   for (const auto& [name, value] : chosen) {
     const KnownConfig* const known = find_config(name);
     all[name] = known != nullptr ? TopicConfig{.name = name, .value = value, .type = known->type, .help = known->help}

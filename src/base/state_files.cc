@@ -37,6 +37,7 @@ constexpr auto kStateFiles = [] {
       {kWalRootLock, "<wal-dir>/node_<id>/lock", Codec::kMark, kNone},
       {kLocation, "location", Codec::kText, kAsLastSeen},
       {kWalLocation, "wal_location", Codec::kText, kAsLastSeen},
+      {kClusterSecret, "cluster_secret", Codec::kText, kAsLastSeen, kStays},
       {kTestCopy, "test_copy", Codec::kText, kAsLastSeen},
       {kFormerAddresses, "former_addresses", Codec::kText, kAsLastSeen},
       {kLastAddresses, "last_addresses", Codec::kText, kRemove},

@@ -32,6 +32,7 @@ enum class StateFile : std::uint8_t {
   kWalRootLock,
   kLocation,
   kWalLocation,
+  kClusterSecret,
   kTestCopy,
   kFormerAddresses,
   kLastAddresses,

@@ -12,7 +12,6 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "controller/cleaning_plan.h"
-#include "controller/deletion/eviction.h"
 #include "controller/deletion/expired_transactions.h"
 #include "controller/deletion/expiry.h"
 #include "controller/deletion/retention.h"
@@ -22,7 +21,6 @@
 #include "io/message.h"
 #include "metadata/scan.h"
 #include "metadata/state/backup/backup.h"
-#include "metadata/state/backup/backup_claims.h"
 #include "metadata/state/backup/saved_deletions.h"
 #include "metadata/state/partitions/topic_settings.h"
 #include "peer.pb.h"
@@ -77,7 +75,8 @@ void Controller::announce_stop() {
 
 void Controller::stop() {
   timer_.cancel();
-  for (io::RunningFlow* flow : {&retention_, &expiry_, &eviction_}) flow->cancel();
+  for (io::RunningFlow* flow : {&retention_, &expiry_}) flow->cancel();
+  evictor_.reset();
   time_.save();
 }
 
@@ -149,8 +148,7 @@ void Controller::tick() {
   if (leader && !leads) handover_ = RaftHandover();  // no leader is known while a handover is tried
   if (leads) plan();
   if (!leads) expiry_.cancel();
-  const bool may_evict = excess_bytes_ && proposals_in_flight_ == 0 && metadata::bucket_is_usable(*view);
-  if (may_evict && now >= next_eviction_ && !eviction_.in_flight()) eviction_.start(evict(view));
+  if (evictor_ && proposals_in_flight_ == 0) evictor_->tick(view, leads);
   follow_own_degradation(*view);
   if (leads) hand_raft_over(*view);
 }
@@ -318,34 +316,6 @@ void Controller::abort_timed_out(const metadata::View& view) {
       log::info("transactional id {}: its transaction has timed out", change.producer().transactional_id());
     }
     propose(std::move(command));
-  }
-}
-
-io::Flow<> Controller::evict(metadata::ViewPtr view) {
-  next_eviction_ = loop_.now() + std::max<io::Duration>(kRetentionInterval, view->scan_interval());
-  const EvictionPlanner::Goals goals{.local_retention = leading_, .node = self_, .excess_bytes = excess_bytes_()};
-  EvictionPlanner planner(*view, time_.passed(), goals);
-  if (goals.local_retention || goals.excess_bytes > 0) {
-    co_await metadata::scan_partitions(loop_, view, [&](const metadata::PartitionInfo& each) { planner.add(each); });
-  }
-  propose_evictions(*metadata_.view(), planner.commands());
-}
-
-void Controller::propose_evictions(const metadata::View& view, std::vector<metadata::Command> commands) {
-  // Disks that were rolled back list uploads which may be gone, so only a claim of the timeline made from now on
-  // counts. The view may still be replaying the log, so "now" is the index of a proposal.
-  const metadata::BackupState& backup = view.backup().state;
-  const bool claimed = eviction_due_since_ && std::max(backup.confirmed(), backup.unrivalled()) >= *eviction_due_since_;
-  if (commands.empty() || !view.has(metadata::Feature::kBucketClaims) || claimed) {
-    eviction_due_since_.reset();
-    code_probe<"segments are evicted">(!commands.empty());
-    for (metadata::Command& command : commands) propose(std::move(command));
-  } else if (!eviction_due_since_ || !metadata::claim_in_flight(backup)) {
-    metadata::Command claim;
-    *claim.mutable_change_backup() = metadata::next_claim(backup, metadata::unique_random(loop_));
-    metadata_.propose(std::move(claim), guard_.wrap([this](const Result<metadata::Applied>& applied) {
-      if (applied && !eviction_due_since_) eviction_due_since_ = applied->version;
-    }));
   }
 }
 

@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "controller/deletion/evictor.h"
 #include "controller/deletion/time_keeper.h"
 #include "controller/departed_nodes.h"
 #include "controller/health_check.h"
@@ -66,8 +67,10 @@ class Controller {
     links_ = &links;
     link_meter_ = &meter;
   }
-  /// Before start(), on a node with a bucket: how many bytes should leave its disk (eviction.h).
-  void watch_excess(std::function<std::uint64_t()> excess_bytes) { excess_bytes_ = std::move(excess_bytes); }
+  /// Before start(), on a node with a bucket.
+  void use_bucket(Evictor::Bucket bucket) {
+    evictor_.emplace(loop_, metadata_, time_.passed(), self_, std::move(bucket));
+  }
   /// Before start().
   void set_retention_times(metadata::RetentionTimes times) { retention_times_ = times; }
   /// Before start(). With the node's defaults, the controller migrates the settings of older topics.
@@ -100,8 +103,6 @@ class Controller {
   void plan_drops(const metadata::ViewPtr& view);
   io::Flow<> retain(metadata::ViewPtr view);
   void abort_timed_out(const metadata::View& view);
-  io::Flow<> evict(metadata::ViewPtr view);
-  void propose_evictions(const metadata::View& view, std::vector<metadata::Command> commands);
   void log_losses(const metadata::View& view);
   void log_future_records(const metadata::PartitionInfo& partition, std::int64_t now_ms);
   /// `log_line` is logged if the command takes effect.
@@ -144,9 +145,6 @@ class Controller {
   io::TimePoint next_timeouts_{};
   metadata::RetentionTimes retention_times_;
   std::optional<metadata::TopicOptions> topic_defaults_;
-  std::function<std::uint64_t()> excess_bytes_;
-  io::TimePoint next_eviction_{};
-  std::optional<metadata::Version> eviction_due_since_;  // set while an eviction waits for a claim of the timeline
   io::TimePoint next_future_log_{};
   metadata::ViewPtr needs_no_seal_ = metadata::View::empty();  // the last view in which no segment was stuck
   std::map<PartitionId, io::TimePoint> failovers_;             // in flight, and when each stops counting as such
@@ -154,7 +152,7 @@ class Controller {
   io::Timer timer_;
   io::RunningFlow retention_;
   io::RunningFlow expiry_;
-  io::RunningFlow eviction_;
+  std::optional<Evictor> evictor_;
   io::CallbackGuard guard_;
 };
 

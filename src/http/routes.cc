@@ -27,6 +27,7 @@ constexpr Route kRoutes[] = {
     {"GET", "/v1/openapi.json", get_file, kPage, Action::kNone},
     {"GET", "/v1/cluster", get_cluster, kStatus, Action::kReadMetrics},
     {"GET", "/v1/history", get_history, kStatus, kLoginOnly, "range topic group kind"},
+    {"POST", "/v1/cluster/join-token", get_join_token, kFull, Action::kAlterCluster},
     {"GET", "/v1/nodes", list_nodes, kStatus, Action::kDescribeCluster},
     {"GET", "/v1/nodes/{node}", get_node, kStatus, Action::kDescribeCluster},
     {"DELETE", "/v1/nodes/{node}", remove_node, kFull, Action::kAlterCluster, "lose_data"},

@@ -27,8 +27,8 @@ namespace walrus::io {
 namespace {
 
 constexpr std::size_t kFallbackThreads = 4;
-constexpr mode_t kFileMode = 0644;
-constexpr mode_t kDirectoryMode = 0755;
+constexpr mode_t kFileMode = 0640;
+constexpr mode_t kDirectoryMode = 0750;
 
 int open_retrying(const std::string& path, int flags) {
   int fd = -1;
@@ -245,6 +245,12 @@ Result<std::unique_ptr<DirectoryLock>> PosixDisk::lock(const std::string& path) 
     return fail(system_error(error, "lock", path));
   }
   return std::make_unique<FlockedFile>(fd);
+}
+
+void close_to_other_users(const std::string& directory) {
+  struct stat status{};
+  if (::stat(directory.c_str(), &status) != 0 || (status.st_mode & S_IRWXO) == 0) return;
+  (void)::chmod(directory.c_str(), status.st_mode & ALLPERMS & ~static_cast<mode_t>(S_IRWXO));
 }
 
 }  // namespace walrus::io

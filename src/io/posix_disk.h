@@ -58,4 +58,8 @@ class PosixDisk final : public Disk {
   std::map<Loop*, std::unique_ptr<FileQueue>> queues_;
 };
 
+/// Takes all rights from the accounts that are neither the directory's owner nor in its group, as far as this process
+/// may. New directories have none, but those of versions before 0.5.0 do.
+void close_to_other_users(const std::string& directory);
+
 }  // namespace walrus::io

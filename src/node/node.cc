@@ -163,19 +163,6 @@ UnderReplicatedCalls::Parts Node::under_replicated_parts() {
   return {loop_, transport_, metadata_->client(), id(), options_.shards, ask_shard, on_reply};
 }
 
-void Node::use_bucket(io::Loop& loop, BucketFor bucket_for, backup::Options options) {
-  bucket_for_ = std::move(bucket_for);
-  backup_options_ = std::move(options);
-  backup_loop_ = &loop;
-  backup_metadata_ = metadata_->client_for(loop);
-  backup_ = std::make_unique<backup::NodeBackup>(backup::Context{loop, *backup_metadata_, bucket_for_(loop),
-                                                                 bucket_counters_, backup_options_,
-                                                                 std::bind_front(&Node::flush_witnesses, this)});
-  controller_->watch_excess([this] { return excess_bytes(); });
-}
-
-void Node::report_no_bucket() { no_bucket_.start(backup::report_no_bucket(loop_, metadata_->client(), id())); }
-
 void Node::start() {
   size_reserve(stored_view_ ? *stored_view_ : *view());
   metadata_->start();
@@ -312,12 +299,6 @@ void Node::on_message(NodeId from, io::Message message, io::Reply reply) {
   if (message.type == peer::UNDER_REPLICATED) return under_replicated_->respond(from, std::move(reply));
   if (other_calls_) return other_calls_(from, std::move(message), std::move(reply));
   reply(fail(ErrorCode::kUnsupported, fmt::format("message type {}", message.type)));
-}
-
-std::uint64_t Node::excess_bytes() const {
-  const io::DiskSpace space = volume().space();
-  const std::uint64_t wanted_free = space.size_bytes / 100 * (100 - options_.evict_above_percent);
-  return wanted_free - std::min(wanted_free, space.free_bytes);
 }
 
 void Node::pause_cleaning(bool paused) {

@@ -112,6 +112,8 @@ class Node {
   io::Flow<> rewrite_state_files();
   /// On the loop of the backup.
   io::Flow<> flush_witnesses();
+  void read_for_backup(storage::SegmentKey key, Offset from, storage::BatchesDone done);
+  io::Flow<Result<metadata::Version>> read_back(PartitionId partition, SegmentId segment);
   void size_reserve(const metadata::View& view);
   void ask_for_problems(std::size_t shard, ProblemSurvey::Done done);
   void add_own_problems(const PartitionCount& led, Problems& problems) const;

@@ -175,7 +175,7 @@ void Shard::open_background_work() {
         backup::Context{loop, metadata, node_.bucket_for_(loop), node_.bucket_counters_, node_.backup_options_},
         backup::ShardParts{broker_->sealed_reader(), broker_->tails().context().leader, owns,
                            std::bind_front(&producers::ShardProducers::encode_snapshot, &broker_->producers())},
-        node_.backup_->reporter_for(number_));
+        node_.backup_->reporter_for(number_), node_.backup_->failed_read_reporter());
   }
   broker_->on_damage([this](storage::SegmentKey key) { scrubber_->suspect(key); });
   broker_->sealed_reader().refuse_if([this](storage::SegmentKey key) { return scrubber_->has_other_content(key); });
@@ -189,6 +189,7 @@ void Shard::open_text_side() {
   router_->set_scrub_starter([this](io::Task started) {
     node_.loop_.post([this, started = io::on_loop(environment_.loop, std::move(started))]() mutable {
       node_.scrub().begin_round();
+      if (node_.backup_) node_.backup_->uploads().request_scrub();
       started();
     });
   });

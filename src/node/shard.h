@@ -51,6 +51,8 @@ class Shard {
   void stop_background_work(io::Task done);
   void close_store(io::Task done);
 
+  /// REQUIRES: the node has a bucket.
+  backup::ShardBackup& backup() { return *backup_; }
   /// One round; see controller::Scrubber::begin_round().
   void scrub(io::Task done) { scrubber_->begin_round(std::move(done)); }
   /// REQUIRES: `done` of the call before has run.

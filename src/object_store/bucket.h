@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -33,12 +34,14 @@ struct Request {
   std::size_t size = 0;        ///< kGet: exactly this many bytes; 0: the whole object
   std::string after = {};      ///< kList: Response::next of the page before
   bool shallow = false;        ///< kList: a folder's name, with its slash, may stand for all the keys in it
+  bool uncached = false;       ///< kGet: from the storage itself, and not from a cache of this machine
 };
 
 struct Response {
   SharedBytes body = {};
-  std::vector<std::string> keys = {};  ///< the keys of one folder are adjacent
-  std::string next = {};               ///< empty on the last page
+  std::vector<std::string> keys = {};               ///< the keys of one folder are adjacent
+  std::map<std::string, std::uint64_t> sizes = {};  ///< of the objects among `keys`
+  std::string next = {};                            ///< empty on the last page
 };
 
 /// Blocking; any thread, and several at once. Removing a missing object succeeds.

@@ -40,6 +40,7 @@ Result<SharedBytes> DirectoryBackend::get(const Request& request) {
   const std::size_t size = request.size != 0 ? request.size : whole;
   if (size > kMaxObjectBytes) return fail(ErrorCode::kCorrupt, request.key + " is too large");
   std::string bytes(size, '\0');
+  if (request.uncached) file->drop_cached(0, whole);
   WALRUS_ASSIGN(const std::size_t read, file->read(request.position, bytes.data(), size));
   if (read != size) return fail(ErrorCode::kCorrupt, request.key + " is too short");
   return SharedBytes(std::move(bytes));
@@ -47,6 +48,7 @@ Result<SharedBytes> DirectoryBackend::get(const Request& request) {
 
 Status DirectoryBackend::put(const std::string& key, std::string_view body) {
   WALRUS_TRY(disk_.make_durable_directories(parent_of(root_ + key)));
+  if (key.contains('/')) io::close_to_other_users(root_ + key.substr(0, key.find('/')));
   Status written = disk_.replace_file(root_ + key, body);
   if (!written) (void)disk_.remove(root_ + key + ".new");  // or it would keep the last space of a full bucket
   return written;
@@ -85,6 +87,8 @@ Status DirectoryBackend::list(const std::string& prefix, const Request& request,
       WALRUS_TRY(list(key, request, page));
     } else {
       page.keys.push_back(key);
+      const std::uintmax_t size = std::filesystem::file_size(root_ + key, error);
+      if (!error) page.sizes[key] = size;
     }
   }
   return {};

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <charconv>
 #include <chrono>
 #include <iterator>
 #include <random>
@@ -29,6 +30,12 @@ Result<Response> parse_listing(std::string_view text, const std::string& prefix)
   Response page{.keys = xml.all("/ListBucketResult/Contents/Key")};
   if (truncated == "true") page.next = xml.first("/ListBucketResult/NextContinuationToken");
   if (truncated != "false" && page.next.empty()) return fail(ErrorCode::kUnavailable, "the listing is incomplete");
+  const std::vector<std::string> sizes = xml.all("/ListBucketResult/Contents/Size");
+  if (sizes.size() != page.keys.size()) return fail(ErrorCode::kUnavailable, "the listing lacks the size of an object");
+  for (std::size_t i = 0; i < sizes.size(); ++i) {
+    std::uint64_t& size = page.sizes[page.keys[i].substr(std::min(prefix.size(), page.keys[i].size()))];
+    std::from_chars(sizes[i].data(), sizes[i].data() + sizes[i].size(), size);
+  }
   std::erase_if(page.keys, [](const std::string& key) { return key.ends_with('/'); });  // some servers list folders
   std::ranges::move(xml.all("/ListBucketResult/CommonPrefixes/Prefix"), std::back_inserter(page.keys));
   for (std::string& key : page.keys) {

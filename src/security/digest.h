@@ -1,4 +1,4 @@
-// The digests that S3's protocol needs, as raw bytes. Pure; any thread.
+// Digests, as raw bytes. Pure; any thread.
 #pragma once
 
 #include <string>

@@ -52,6 +52,7 @@ struct CommandLine {
   std::string restore_at = "latest";
   std::string timeline;
   bool drill = false;
+  bool restore_again = false;
 };
 
 /// Parses the arguments into strings only: values are validated later, in the same way for all sources.
@@ -100,6 +101,8 @@ Result<CommandLine> parse_arguments(std::vector<std::string> arguments) {
       ->type_name("ID")
       ->needs(restore);
   app.add_flag("--drill", line.drill, "rehearse the restore: this cluster never writes to the bucket")->needs(restore);
+  app.add_flag("--restore-again", line.restore_again, "restore although the bucket shows that this was done before")
+      ->needs(restore);
   try {
     std::ranges::reverse(arguments);  // CLI11 wants the arguments in reverse order
     app.parse(std::move(arguments));
@@ -263,7 +266,8 @@ Status read_restore_flags(const CommandLine& line, Config& config) {
   const auto timeline = backup::parse_timeline(line.timeline);
   if (!timeline && !line.timeline.empty()) return wrong("--timeline: walrus-cli bucket list shows the ids");
   config.bucket.location = *location;
-  config.restore = RestoreFlags{.at_ms = *at_ms,
+  config.restore = RestoreFlags{.again = line.restore_again,
+                                .at_ms = *at_ms,
                                 .timeline = timeline.value_or(0),
                                 .drill = line.drill || !config.test_copy.empty(),
                                 .names_checkpoint = protocol::is_checkpoint_name(line.restore_at)};
@@ -324,6 +328,7 @@ Result<std::variant<Config, Information>> read_config(const std::vector<std::str
   config.force_new_cluster = line.force_new_cluster;
   config.check_only = line.check_only;
   config.admin_user = environment(kAdminUserVariable).value_or("");
+  if (const auto token = environment(kJoinTokenVariable); token && !token->empty()) config.join_token = token;
   GivenSettings file;
   if (line.config_file) {
     WALRUS_ASSIGN(file, read_file(*line.config_file, config.warnings));

@@ -31,6 +31,8 @@ namespace walrus::server {
 
 /// This variable contains a password, so it is not a regular setting: it has no flag, and is never printed.
 inline constexpr const char* kAdminUserVariable = "WALRUS_ADMIN_USER";
+/// Nor is this one.
+inline constexpr const char* kJoinTokenVariable = "WALRUS_JOIN_TOKEN";
 
 enum class TlsClients : std::uint8_t {
   kOptional,  ///< clients without TLS are served, too
@@ -50,6 +52,7 @@ using ByListener = std::vector<std::pair<std::string, std::string>>;
 
 /// The options of --restore-from. They are only flags, so that no file or variable restores a wiped node by mistake.
 struct RestoreFlags {
+  bool again = false;
   std::int64_t at_ms = INT64_MAX;
   std::uint64_t timeline = 0;
   bool drill = false;
@@ -128,6 +131,11 @@ struct Config {
   std::string admin_user_file;
   std::string admin_user;  ///< NAME:PASSWORD, from kAdminUserVariable
   bool reset_admin = false;
+  std::string join_token_file;
+  std::optional<std::string> join_token;  ///< from kJoinTokenVariable
+  bool start_empty = false;
+  /// As in metadata::JoinHooks. It is no setting: main() sets it.
+  std::function<std::optional<std::string>()> founding_obstacle;
   bool require_login = false;
   bool allow_plain_without_tls = false;
   std::string audit_file;

@@ -10,6 +10,7 @@
 #include "base/checksummed_text.h"
 #include "base/log.h"
 #include "base/state_files.h"
+#include "io/posix_disk.h"
 #include "storage/layout.h"
 #include "storage/state_file_checks.h"
 
@@ -127,6 +128,13 @@ Result<Identity> open_identity(io::Disk& disk, const std::string& directory, Nod
   const Identity identity{.node_id = node_id, .disk_id = fresh_disk_id};
   WALRUS_TRY(store_identity(disk, directory, identity));
   return identity;
+}
+
+bool was_in_a_cluster(const std::string& directory) {
+  io::PosixDisk disk({.use_io_uring = false});
+  const Result<Identity> identity =
+      parse_identity(disk.read_file(state_path(directory, StateFile::kIdentity)).value_or(""));
+  return identity ? !identity->cluster_id.is_nil() : disk.list(directory + "/raft").has_value();
 }
 
 }  // namespace walrus::server

@@ -25,6 +25,10 @@ struct Identity {
 /// Reads the identity in `directory`. In an empty directory, creates and stores one with `fresh_disk_id`.
 Result<Identity> open_identity(io::Disk& disk, const std::string& directory, NodeId node_id, const Uuid& fresh_disk_id);
 
+/// Whether the node of `directory` has ever created or joined a cluster. A damaged identity is left to the start, which
+/// repairs it.
+bool was_in_a_cluster(const std::string& directory);
+
 /// Takes the lock that keeps a second walrusd out of `directory`.
 Result<std::unique_ptr<io::DirectoryLock>> take_lock(io::Disk& disk, const std::string& directory);
 

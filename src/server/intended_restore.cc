@@ -103,26 +103,12 @@ std::optional<Config> intended_restore(const std::vector<std::string>& arguments
   return config;
 }
 
-std::optional<std::string> find_restore_variable(const std::vector<std::string>& names,
-                                                 const Environment& environment) {
+bool has_restore_variable(const std::vector<std::string>& names, const Environment& environment) {
   constexpr std::size_t kMaxEdits = 2;  // not WALRUS_RESTORE_PORT, which Kubernetes sets for a Service of that name
-  for (const std::string& name : names) {
-    const bool is_alike = name.starts_with("WALRUS_") && edit_distance(letters_of(name), "restorefrom") <= kMaxEdits;
-    if (is_alike && !typed_variable(environment, name).empty()) return name;
-  }
-  return std::nullopt;
-}
-
-Status check_restore_variables(const RestoreFlags& flags, const Environment& environment) {
-  const RestoreFlags defaults;
-  for (const auto& [name, has_flag] : {std::pair("WALRUS_AT", flags.at_ms != defaults.at_ms),
-                                       {"WALRUS_TIMELINE", flags.timeline != defaults.timeline},
-                                       {"WALRUS_DRILL", flags.drill}}) {
-    if (has_flag || typed_variable(environment, name).empty()) continue;
-    return fail(ErrorCode::kInvalidArgument,
-                fmt::format("{} has no effect: give the flag --{}, or unset the variable", name, letters_of(name)));
-  }
-  return {};
+  return std::ranges::any_of(names, [&](const std::string& name) {
+    return name.starts_with("WALRUS_") && edit_distance(letters_of(name), "restorefrom") <= kMaxEdits &&
+           !typed_variable(environment, name).empty();
+  });
 }
 
 }  // namespace walrus::server

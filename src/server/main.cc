@@ -21,8 +21,11 @@
 #include "server/config.h"
 #include "server/early_signal.h"
 #include "server/force_new_cluster.h"
+#include "server/founding_check.h"
+#include "server/identity.h"
 #include "server/intended_restore.h"
 #include "server/listen_host.h"
+#include "server/node_admission.h"
 #include "server/restore_node.h"
 #include "server/server.h"
 #include "server/setting_names.h"
@@ -92,14 +95,30 @@ std::vector<std::string> variable_names() {
   return names;
 }
 
-/// Returns the variable that asks for a restore, if there is one.
-std::optional<std::string> note_wanted_restore(walrus::server::Config& config) {
-  auto variable = walrus::server::find_restore_variable(variable_names(), walrus::server::process_environment());
-  if (variable && !config.restore) {
-    config.warnings.push_back(*variable + " restores nothing: unset it, and give the flag --restore-from");
+/// Also keeps the next start from beginning an empty cluster, if this one was meant to restore.
+walrus::Status check_environment(const walrus::server::Config& config) {
+  const std::vector<std::string> names = variable_names();
+  if (config.restore || walrus::server::has_restore_variable(names, walrus::server::process_environment())) {
+    walrus::server::mark_restore(config);
   }
-  if (config.restore || variable) walrus::server::mark_restore(config);
-  return variable;
+  return walrus::server::check_variables(names);
+}
+
+/// For a node without data. `founding` outlives the node.
+std::optional<walrus::server::StartFailure> prepare_first_start(
+    walrus::server::Config& config, std::optional<walrus::server::FoundingCheck>& founding) {
+  using namespace walrus;
+  if (config.temporary_data || server::was_in_a_cluster(config.node_directory())) return std::nullopt;
+  if (const Status proves = server::check_new_node_can_prove(config); !proves) {
+    return server::StartFailure{ExitCode::kUsage, proves.error().detail};
+  }
+  if (config.start_empty) return std::nullopt;
+  founding.emplace(config);
+  config.founding_obstacle = [&founding] { return founding->obstacle(); };
+  const Status may_found = config.join.empty() ? founding->await() : Status();
+  if (may_found) return std::nullopt;
+  return server::StartFailure{server::exit_code_of(may_found.error()),
+                              "this node begins no new cluster: " + may_found.error().detail};
 }
 
 }  // namespace
@@ -124,12 +143,8 @@ int main(int argc, char** argv) {
     return 0;
   }
   auto& config = std::get<server::Config>(*parsed);
-  const std::optional<std::string> restore_variable = note_wanted_restore(config);
-  if (const Status spelt = server::check_misspelt_protection(variable_names()); !spelt) {
-    return refuse(ExitCode::kUsage, spelt.error().detail);
-  }
+  if (const Status known = check_environment(config); !known) return refuse(ExitCode::kUsage, known.error().detail);
   resolve_listen_hosts(config, server::system_names());
-  for (const std::string& warning : server::misspelt_variables(variable_names())) config.warnings.push_back(warning);
   if (config.check_only) {
     const auto security = server::NodeSecurity::open(config);
     const Status usable = security ? (*security)->certificates().check() : fail(security.error());
@@ -174,9 +189,11 @@ int main(int argc, char** argv) {
     return refuse_start(config, code, "nothing was restored: " + restored.error().detail);
   }
   if (const Status finished = server::check_no_unfinished_restore(config); !finished) {
-    const std::string also = restore_variable ? " and unset " + *restore_variable : "";
-    return refuse_start(config, ExitCode::kIdentity, finished.error().detail + also);
+    return refuse_start(config, ExitCode::kIdentity, finished.error().detail);
   }
+  std::optional<server::FoundingCheck> founding;
+  if (const auto refusal = prepare_first_start(config, founding))
+    return refuse_start(config, refusal->code, refusal->reason);
   auto node = server::Server::open(config);
   if (!node) return refuse_start(config, node.error().code, node.error().reason);
   return (*node)->run([&arguments]() -> Result<server::Config> {

@@ -73,7 +73,11 @@ std::optional<stats::BackupFigures> backup_of(const ThreadContext& context, cons
     backup->downloaded_bytes = bucket.downloaded_bytes;
     backup->deleted_objects = bucket.deleted_objects;
     backup->failures = bucket.failures;
+    backup->damaged_uploads = bucket.damaged_uploads;
     backup->cache_bytes = bucket.cache_bytes;
+    if (backup->scrub && context.node.backup() != nullptr) {
+      backup->scrub->running = context.node.backup()->uploads().scrubs(view);
+    }
   }
   return backup;
 }

@@ -100,7 +100,8 @@ backup::Options backup_options(const Config& config, bool is_test_copy) {
           .cache_bytes = config.bucket_cache_bytes,
           .directory_born_ns = birth_time_ns(config.node_directory()),
           .only_reads = is_test_copy,
-          .max_uploads = max_uploads(config.memory)};
+          .max_uploads = max_uploads(config.memory),
+          .scrub_interval = config.scrub_interval};
 }
 
 }  // namespace walrus::server

@@ -47,7 +47,15 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::open(const Config& config) {
     WALRUS_ASSIGN(self->first_user_, make_first_user(config.admin_user, kAdminUserVariable, config.reset_admin));
   }
   WALRUS_TRY(self->certificates_.open());
+  WALRUS_TRY(self->admission_.open());
   return self;
+}
+
+access::AtStart NodeSecurity::access_at_start(const metadata::View* stored) const {
+  return {.stored = stored != nullptr ? stored->access() : std::make_shared<const metadata::Access>(),
+          .awaits_user = stored != nullptr && first_user_ && stored->partition_count() == 0,
+          .requires_login = config_.require_login,
+          .is_damaged = stored == nullptr};
 }
 
 void NodeSecurity::start_providers(io::Disk& disk) {

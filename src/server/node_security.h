@@ -1,4 +1,5 @@
-// What a node needs to authenticate clients: its certificates, its first user, and the state that all logins share.
+// What a node needs to authenticate clients and other nodes: its certificates, its first user, and the state that all
+// logins share.
 //
 // Failure: open() names the setting and the file that is wrong. Node loop thread only.
 #pragma once
@@ -8,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "access/authorizer.h"
 #include "access/login.h"
 #include "base/result.h"
 #include "io/file.h"
@@ -17,6 +19,7 @@
 #include "oidc/provider.h"
 #include "security/password_checker.h"
 #include "server/config.h"
+#include "server/node_admission.h"
 #include "server/node_certificates.h"
 
 namespace walrus::server {
@@ -32,6 +35,7 @@ class NodeSecurity {
   bool awaits_keys() const { return provider_ && !provider_->has_had_keys(); }
 
   NodeCertificates& certificates() { return certificates_; }
+  NodeAdmission& admission() { return admission_; }
   security::PasswordChecker& passwords() { return passwords_; }
   /// Null without --oidc-issuer.
   oidc::Provider* provider() { return provider_.get(); }
@@ -42,6 +46,10 @@ class NodeSecurity {
   /// The command that creates the first administrator; empty when the configuration names none.
   const std::optional<metadata::Command>& first_user() const { return first_user_; }
 
+  /// A node without users whose configuration names an administrator denies access until that user is created. So does
+  /// a node whose users cannot be read: `stored` is null then.
+  access::AtStart access_at_start(const metadata::View* stored) const;
+
   /// Warns if the node allows everything although an administrator is configured or other machines can reach it, or if
   /// it requires a login that nobody has. Call it with each view: it acts once, when the first administrator exists.
   /// `client_address` is the advertised one.
@@ -49,10 +57,11 @@ class NodeSecurity {
                       const std::vector<KafkaListener>& kafka_listeners);
 
  private:
-  explicit NodeSecurity(const Config& config) : config_(config), certificates_(config) {}
+  explicit NodeSecurity(const Config& config) : config_(config), certificates_(config), admission_(config) {}
 
   const Config& config_;
   NodeCertificates certificates_;
+  NodeAdmission admission_;
   security::PasswordChecker passwords_;
   std::unique_ptr<oidc::Provider> provider_;
   access::LoginCounters logins_;

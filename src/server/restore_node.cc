@@ -40,13 +40,6 @@ std::optional<std::string> find_unfinished_restore(io::Disk& disk, const Config&
   return std::nullopt;
 }
 
-/// Whether the node has ever created or joined a cluster. A damaged identity is left to the start, which repairs it.
-bool was_in_a_cluster(io::Disk& disk, const Config& config) {
-  const Result<Identity> identity =
-      parse_identity(disk.read_file(state_path(config.node_directory(), StateFile::kIdentity)).value_or(""));
-  return identity ? !identity->cluster_id.is_nil() : disk.list(config.node_directory() + "/raft").has_value();
-}
-
 /// A restored node that has lost its disk, and still has its flags, must not begin a second cluster beside its own.
 Status check_no_running_cluster(const Config& config) {
   WALRUS_ASSIGN(const std::optional<RunningNode> node, find_running_cluster(config));
@@ -85,6 +78,7 @@ Status fill_directory(io::Disk& disk, const std::string& directory, const Config
                                                   .is_name = config.restore->names_checkpoint},
                                        .location = config.bucket.location,
                                        .drill = config.restore->drill,
+                                       .again = config.restore->again,
                                        .node = config.node_id,
                                        .disk_id = Uuid(source.random(), source.random()),
                                        .peer_address = config.peer_address(config.raft_port),
@@ -97,6 +91,9 @@ Status fill_directory(io::Disk& disk, const std::string& directory, const Config
   for (const std::string& name : restored.behind) {
     log::warn("topic {} ends earlier: the checkpoint is partial", name);
   }
+  if (restored.is_damaged) {
+    log::warn("the checkpoint needs an object that is missing or damaged: `walrus-cli bucket check` names it");
+  }
   return store_identity(disk, directory,
                         {config.node_id, options.disk_id, metadata::uuid_from_bytes(restored.state.cluster_id())});
 }
@@ -105,7 +102,7 @@ Status fill_directory(io::Disk& disk, const std::string& directory, const Config
 
 void mark_restore(const Config& config) {
   io::PosixDisk disk({.use_io_uring = false});
-  if (config.check_only || config.temporary_data || was_in_a_cluster(disk, config)) return;
+  if (config.check_only || config.temporary_data || was_in_a_cluster(config.node_directory())) return;
   (void)disk.make_durable_directories(unfinished_directory(config));
 }
 
@@ -119,7 +116,7 @@ Status restore_node(const Config& config) {
     return {};
   }
   const std::string unfinished = unfinished_directory(config);
-  const bool is_new = !was_in_a_cluster(disk, config);
+  const bool is_new = !was_in_a_cluster(config.node_directory());
   if (is_new) WALRUS_TRY(disk.make_durable_directories(unfinished));
   if (const auto names = disk.list(directory); names && !names->empty()) {
     const auto is_no_data = [](const std::string& name) {
@@ -131,7 +128,6 @@ Status restore_node(const Config& config) {
     }
     return fail(ErrorCode::kRefused, directory + " is not empty: a restore needs a new --data-dir");
   }
-  WALRUS_TRY(check_restore_variables(*config.restore, process_environment()));
   WALRUS_TRY(check_no_running_cluster(config));
   if (!config.join.empty()) {
     log::info("--restore-from begins a new cluster, and does not join {}: start all other nodes without --restore-from",
@@ -151,7 +147,7 @@ Status check_no_unfinished_restore(const Config& config) {
   io::PosixDisk disk({.use_io_uring = false});
   const std::optional<std::string> unfinished = find_unfinished_restore(disk, config);
   if (!unfinished) return {};
-  if (was_in_a_cluster(disk, config)) {
+  if (was_in_a_cluster(config.node_directory())) {
     log::warn("an earlier restore did not finish, and this node does not use its data: remove {}", *unfinished);
     return {};
   }

@@ -33,6 +33,7 @@ Server::~Server() {
   // Stop the loops first, so that nothing runs while the modules are destroyed.
   if (admin_) admin_->join();
   for (const auto& shard : shards_) shard->join();
+  if (security_) security_->admission().stop();
 }
 
 int Server::run(std::function<Result<Config>()> read_again) {

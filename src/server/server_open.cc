@@ -18,15 +18,6 @@ namespace {
 
 constexpr std::uint64_t kConnectionIdsPerMs = 1'000;  // ids stay exact in JavaScript
 
-/// A node without users whose configuration names an administrator denies access until that user is created. So does
-/// a node whose users cannot be read.
-access::AtStart access_at_start(const Config& config, const NodeSecurity& security, const metadata::View* stored) {
-  return {.stored = stored != nullptr ? stored->access() : std::make_shared<const metadata::Access>(),
-          .awaits_user = stored != nullptr && security.first_user() && stored->partition_count() == 0,
-          .requires_login = config.require_login,
-          .is_damaged = stored == nullptr};
-}
-
 }  // namespace
 
 ExitCode exit_code_of(const Error& error) {
@@ -59,6 +50,7 @@ Status Server::lock_directory() {
   WALRUS_TRY(check_test_copy_links(disk_, config_));
   WALRUS_TRY(disk_.make_durable_directories(directory));
   WALRUS_ASSIGN(lock_, take_lock(disk_, directory));
+  io::close_to_other_users(directory);
   WALRUS_ASSIGN(test_copy_, claim_test_copy(disk_, config_));
   WALRUS_ASSIGN(identity_, open_identity(disk_, directory, config_.node_id, Uuid(loop_.random(), loop_.random())));
   WALRUS_TRY(disk_.sync_directory(directory));
@@ -95,12 +87,15 @@ Status Server::open_node() {
       .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); },
       .tls = security_->certificates().calls_nodes(),
       .former = &former_addresses_,
+      .admission = security_->admission().peers(),
       .known_addresses = last_addresses_->of_peers(loop_, !test_copy_.empty()),
       .on_corrupt_frame =
           [this](NodeId from) { loop_.post([this, from] { node_->links().note_corrupt_frame(from); }); }};
   transport_ = std::make_unique<net::PeerTransport>(loop_, self, peers);
   auto options = metadata_options(config_, peer_address_, client_address_, kafka_listeners_);
   options.on_cluster_id = [this](const Uuid& cluster_id) { on_cluster_id(cluster_id); };
+  options.join_hooks = {config_.founding_obstacle,
+                        std::bind_front(&NodeAdmission::adopt_secret, &security_->admission())};
   options.on_refused = [this](const Error& reason) { exit_refused(reason.detail); };
   if (!identity_.cluster_id.is_nil()) options.cluster_id = identity_.cluster_id;
   WALRUS_ASSIGN(node_, node::Node::open(node_options(config_, disk_, identity_.disk_id, kafka_listeners_), loop_, disk_,
@@ -109,6 +104,7 @@ Status Server::open_node() {
   node_->on_other_calls(
       [this](NodeId, io::Message message, io::Reply reply) { admin_->handle(std::move(message), std::move(reply)); });
   const metadata::View* const stored = node_->stored_view();
+  security_->admission().start(loop_, disk_, node_->metadata().client(), stored);
   WALRUS_TRY(guard_original(disk_, config_, self, stored, former_addresses_));
   WALRUS_ASSIGN(status_only_, mark_status_only(disk_, config_.node_directory(), identity_, stored));
   const auto metrics = [this](std::move_only_function<void(stats::NodeMetrics)> done) {
@@ -121,7 +117,7 @@ Status Server::open_node() {
       .node = *node_,
       .connections = connections_,
       .security = *security_,
-      .access_at_start = access_at_start(config_, *security_, stored),
+      .access_at_start = security_->access_at_start(stored),
       .metrics = metrics,
       .stats = [this](access::Caller client, auto done) { admin_->overview(std::move(client), std::move(done)); },
       .api = [this](access::Caller client, std::string request,
@@ -176,7 +172,8 @@ void Server::open_ports() {
                                      node_->metadata().on_member_calls(member.peer_address, member.cluster_id);
                                    },
                                .on_foreign_call = std::bind_front(&OutsideNodes::on_foreign_node, &outside_nodes_),
-                               .tls = security_->certificates().called_by_nodes()});
+                               .tls = security_->certificates().called_by_nodes(),
+                               .admission = security_->admission().peers()});
   const std::size_t client_limit = max_clients(config_.max_connections, disk_.max_open_files(), config_.shards);
   const std::size_t refused = divide_files(disk_.max_open_files(), config_.shards).refused;
   listener_ =

@@ -34,8 +34,7 @@ std::vector<Names> known_names() {
   return names;
 }
 
-/// The known name within a small edit distance: one for a short name, three at most. That is tight enough not to match
-/// other programs' variables, such as WALRUS_MAX_SEGMENT_BYTES, WALRUS_JOBS and those that Kubernetes sets.
+/// The known name within a small edit distance: one for a short name, three at most.
 std::optional<Names> nearest_name(const std::string& variable, const std::vector<Names>& known) {
   constexpr std::size_t kLongestName = 64;
   if (variable.size() > kLongestName) return std::nullopt;
@@ -50,19 +49,37 @@ std::optional<Names> nearest_name(const std::string& variable, const std::vector
   return nearest;
 }
 
-/// The variable of which `name` is a misspelling.
-std::optional<std::string> meant_variable(const std::string& name) {
-  const std::string variable = as_variable(name);
-  if (variable.size() == name.size()) return std::nullopt;  // without the prefix: another program's
-  std::vector<Names> known = known_names();
-  known.push_back({"admin-user", kAdminUserVariable});  // not a setting, so that no file contains a password
-  const auto meant = nearest_name(variable, known);
-  if (!meant || meant->variable == name) return std::nullopt;
-  return meant->variable;
+/// The variables of walrus-cli, of the image, and of the project's scripts, which may share an environment with a node.
+bool is_of_other_program(std::string_view variable) {
+  constexpr auto kNames = std::to_array<std::string_view>(
+      {"ADDR", "USER", "PASSWORD", "PROFILE", "TOKEN_FILE", "AS_KAFKA", "IMAGE_DEFAULTS", "CLI", "SOURCE", "PROGRAMS",
+       "BUILD_DIR", "JOBS", "NO_DEPS", "CMAKE_FLAGS", "REGISTRY_USER", "REGISTRY_PASSWORD"});
+  return std::ranges::count(kNames, variable) > 0 || variable.starts_with("RUN_") || variable.starts_with("TEST_");
 }
 
-std::string has_no_effect(const std::string& name, const std::string& meant) {
-  return fmt::format("{} has no effect; did you mean {}?", name, meant);
+/// Kubernetes tells each pod of a Service `walrus-x` with WALRUS_X_SERVICE_HOST, WALRUS_X_SERVICE_PORT, WALRUS_X_PORT,
+/// and variables whose names go on from the last two.
+bool is_service_link(const std::string& name, const std::vector<std::string>& names) {
+  constexpr std::string_view kHost = "SERVICE_HOST";
+  return std::ranges::any_of(names, [&](const std::string& other) {
+    if (!other.starts_with(kPrefix) || !other.ends_with(kHost)) return false;
+    const std::string service = other.substr(0, other.size() - kHost.size());
+    return name == other || name.starts_with(service + "SERVICE_PORT") || name.starts_with(service + "PORT");
+  });
+}
+
+/// The variable that is spelt like `name`, or else the longest that shares its first words with it.
+std::string suggest_variable(const std::string& name, const std::vector<Names>& known) {
+  if (const auto meant = nearest_name(as_variable(name), known))
+    return fmt::format("; did you mean {}?", meant->variable);
+  if (name.starts_with("WALRUS_ADMIN_PASS") || name.starts_with("WALRUS_ADMIN_USERNAME")) {
+    return fmt::format("; the first administrator is {}=NAME:PASSWORD", kAdminUserVariable);
+  }
+  std::string_view longest;
+  for (const Names& each : known) {
+    if (name.starts_with(each.variable) && each.variable.size() > longest.size()) longest = each.variable;
+  }
+  return longest.empty() ? "; walrusd --help lists the variables" : fmt::format("; did you mean {}?", longest);
 }
 
 }  // namespace
@@ -81,30 +98,30 @@ std::string suggest_setting(std::string_view written) {
   return meant ? fmt::format("; did you mean {}?", meant->setting) : "";
 }
 
-std::vector<std::string> misspelt_variables(const std::vector<std::string>& names) {
-  std::vector<std::string> warnings;
+Status check_variables(const std::vector<std::string>& names) {
+  std::vector<Names> known = known_names();
+  known.push_back({"admin-user", kAdminUserVariable});  // not settings, so that no file contains a secret
+  known.push_back({"join-token", kJoinTokenVariable});
+  std::string refusals;
   for (const std::string& name : names) {
-    if (const auto meant = meant_variable(name)) warnings.push_back(has_no_effect(name, *meant));
+    if (!upper_case(name).starts_with(kPrefix) || std::ranges::count(known, name, &Names::variable) > 0) continue;
+    const std::string_view variable = std::string_view(name).substr(kPrefix.size());
+    const bool is_misspelt = variable.starts_with("TEST_") && nearest_name(std::string(variable), known);
+    if ((is_of_other_program(variable) && !is_misspelt) || is_service_link(name, names)) continue;
+    const bool is_restore =
+        variable.starts_with("RESTORE") || variable == "AT" || variable == "TIMELINE" || variable == "DRILL";
+    refusals +=
+        fmt::format("{}{}: no such variable{}", refusals.empty() ? "" : "\nwalrusd: ", printable(name),
+                    is_restore ? "; a restore takes flags, such as --restore-from" : suggest_variable(name, known));
   }
-  return warnings;
+  return refusals.empty() ? Status() : fail(ErrorCode::kInvalidArgument, refusals);
 }
 
 bool protects_node(std::string_view variable) {
   constexpr auto kProtecting = std::to_array<std::string_view>(
       {kAdminUserVariable, "WALRUS_ADMIN_USER_FILE", "WALRUS_REQUIRE_LOGIN", "WALRUS_TLS_CERT", "WALRUS_TLS_CA",
-       "WALRUS_TLS_CLIENT_CA", "WALRUS_TLS_CLIENTS", "WALRUS_KAFKA_LISTENER_PROTOCOLS"});
+       "WALRUS_TLS_CLIENT_CA", "WALRUS_TLS_CLIENTS", "WALRUS_KAFKA_LISTENER_PROTOCOLS", "WALRUS_JOIN_TOKEN_FILE"});
   return std::ranges::count(kProtecting, variable) > 0;
-}
-
-Status check_misspelt_protection(const std::vector<std::string>& names) {
-  for (const std::string& name : names) {
-    const auto meant = meant_variable(name);
-    if (!meant || !protects_node(*meant) || std::ranges::count(names, *meant) > 0) continue;
-    return fail(
-        ErrorCode::kInvalidArgument,
-        has_no_effect(name, *meant) + " The node would be less secure without it: correct the name, or unset it");
-  }
-  return {};
 }
 
 }  // namespace walrus::server

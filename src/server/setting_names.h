@@ -17,14 +17,11 @@ const Setting* find_setting(std::string_view written);
 /// "; did you mean client-port?", or nothing when no setting has a similar name.
 std::string suggest_setting(std::string_view written);
 
-/// A warning for each environment variable in `names` whose name is similar to one of ours, and which has no effect
-/// therefore. Variables of other programs that begin with WALRUS_ get none.
-std::vector<std::string> misspelt_variables(const std::vector<std::string>& names);
+/// kInvalidArgument if one of `names` begins with WALRUS_, but is known neither to walrusd nor to another program of
+/// the project, and is no service link of Kubernetes.
+Status check_variables(const std::vector<std::string>& names);
 
 /// Whether a node is less secure without the setting of this variable.
 bool protects_node(std::string_view variable);
-
-/// kInvalidArgument if one of `names` is a misspelt variable that protects the node, and the right one is not there.
-Status check_misspelt_protection(const std::vector<std::string>& names);
 
 }  // namespace walrus::server

@@ -76,6 +76,9 @@ Assign flag(bool Config::* member, bool when_on) {
   return [=](Config& config, const std::string& value) -> Status {
     const std::string word = lower_case(value);
     const bool off = word.empty() || word == "0" || word == "false" || word == "no" || word == "off";
+    if (!off && word != "1" && word != "true" && word != "yes" && word != "on") {
+      return fail(ErrorCode::kInvalidArgument, fmt::format("'{}' is neither true nor false", value));
+    }
     config.*member = off ? !when_on : when_on;
     return {};
   };

@@ -163,6 +163,9 @@ std::vector<Setting> address_settings() {
        .help = "one more address to try when joining",
        .assign = add_join,
        .many = true},
+      {.name = "start-empty",
+       .help = "begin a new cluster although the data directory or the bucket has another one's data",
+       .assign = flag(&Config::start_empty, true)},
   };
 }
 

@@ -14,6 +14,7 @@
 
 #include "base/limits.h"
 #include "base/log.h"
+#include "io/posix_disk.h"
 #include "server/shard_wal.h"
 #include "server/wal_check.h"
 #include "server/wal_root.h"
@@ -218,6 +219,7 @@ class Placement {
   Result<Lock> open_root() {
     const std::string& root = root_.path();
     WALRUS_TRY(disk_.make_durable_directories(root));
+    io::close_to_other_users(root);
     const auto space = disk_.space(root);
     if (!wal_volume(config_).empty() && space) WALRUS_TRY(check_volume_size(space->size_bytes, config_));
     WALRUS_ASSIGN(Lock lock, take_lock(disk_, root));

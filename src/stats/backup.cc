@@ -7,6 +7,7 @@
 
 #include "metadata/state/backup/backup.h"
 #include "metadata/state/backup/backup_notices.h"
+#include "metadata/state/backup/lost_records.h"
 
 namespace walrus::stats {
 namespace {
@@ -18,7 +19,13 @@ constexpr auto kLateMargin = std::chrono::minutes(2);
 std::vector<std::string> problems_of(const BackupFigures& figures, const metadata::BackupState& state,
                                      std::int64_t now_ms) {
   std::vector<std::string> problems;
-  if (figures.late && figures.recovery_point_ms == 0) {
+  if (state.upload_given_up() > state.last_complete()) {
+    problems.emplace_back("The last checkpoint needs objects that are missing or damaged. They are uploaded again.");
+  }
+  if (figures.lacks_records && !figures.drill) {
+    problems.emplace_back(
+        "No checkpoint is complete, and none expires, while the bucket lacks records that no node has.");
+  } else if (figures.late && figures.recovery_point_ms == 0) {
     problems.emplace_back("The backup has no complete checkpoint yet.");
   } else if (figures.late) {
     problems.push_back(fmt::format("The backup is late: its recovery point is {} minutes old.",
@@ -56,6 +63,10 @@ std::optional<BackupFigures> backup_figures(const metadata::View& view, const me
       .late = configured && !state.drill() && (state.recovery_point_ms() == 0 || age > 2 * interval + kLateMargin),
       .successors = static_cast<std::uint64_t>(state.successors_size()),
       .notices = metadata::bucket_notices(view)};
+  figures.lacks_records = !metadata::all_lost_records(view).empty();
+  if (view.has(metadata::Feature::kCheckedUploads)) {
+    figures.scrub = {.finished_ms = state.scrub().finished_ms(), .damaged_uploads = state.scrub().damaged()};
+  }
   const auto has_error = [&view](NodeId id) {
     return view.is_up(id) && !metadata::bucket_of_node(view, id).error().empty();
   };
@@ -67,6 +78,12 @@ std::optional<BackupFigures> backup_figures(const metadata::View& view, const me
 
 nlohmann::ordered_json backup_json(const BackupFigures& figures) {
   using Value = nlohmann::ordered_json;
+  Value scrub;
+  if (figures.scrub) {
+    scrub = {{"running", figures.scrub->running},
+             {"finished_ms", figures.scrub->finished_ms != 0 ? Value(figures.scrub->finished_ms) : Value()},
+             {"damaged_uploads", figures.scrub->damaged_uploads}};
+  }
   return {{"bucket", figures.location},
           {"timeline", fmt::format("{:016x}", figures.timeline)},
           {"drill", figures.drill},
@@ -76,7 +93,8 @@ nlohmann::ordered_json backup_json(const BackupFigures& figures) {
           {"error", figures.error.empty() ? Value() : Value(figures.error)},
           {"notices", figures.notices},
           {"problems", figures.problems},
-          {"buckets_differ", figures.buckets_differ}};
+          {"buckets_differ", figures.buckets_differ},
+          {"scrub", scrub}};
 }
 
 }  // namespace walrus::stats

@@ -28,11 +28,19 @@ struct BackupFigures {
   std::uint64_t successors = 0;
   std::vector<std::string> notices;
   std::vector<std::string> problems;  ///< problems besides `error`; empty if all is well
+  bool lacks_records = false;         ///< records that only the bucket had cannot be read there
+  struct Scrub {
+    bool running = false;
+    std::int64_t finished_ms = 0;
+    std::uint64_t damaged_uploads = 0;  ///< found by the latest round
+  };
+  std::optional<Scrub> scrub;  ///< nothing at a metadata level without it
   // Figures of this node.
   std::uint64_t uploaded_bytes = 0;
   std::uint64_t downloaded_bytes = 0;
   std::uint64_t deleted_objects = 0;
   std::uint64_t failures = 0;
+  std::uint64_t damaged_uploads = 0;
   std::uint64_t cache_bytes = 0;
 };
 

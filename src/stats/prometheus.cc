@@ -82,6 +82,8 @@ void add_backup_series(Exposition& out, const BackupFigures& backup) {
   out.counter("bucket_uploaded_bytes_total", "bytes of segments that this node has uploaded", backup.uploaded_bytes);
   out.counter("bucket_downloaded_bytes_total", "bytes of segments that it has downloaded", backup.downloaded_bytes);
   out.counter("bucket_deleted_objects_total", "objects that it has deleted", backup.deleted_objects);
+  out.counter("bucket_damaged_uploads_total", "uploads in which it has found an object missing or damaged",
+              backup.damaged_uploads);
   out.counter("bucket_failures_total", "uploads, downloads and probes that have failed", backup.failures);
 }
 

@@ -80,6 +80,7 @@ class SimBucket : public Backend {
          at != objects.end() && at->first.starts_with(request.key) && page.next.empty(); ++at) {
       const std::size_t slash = request.shallow ? at->first.find('/', request.key.size()) : std::string::npos;
       std::string key = slash == std::string::npos ? at->first : at->first.substr(0, slash + 1);
+      if (slash == std::string::npos) page.sizes[key] = at->second.size();
       if (page.keys.empty() || page.keys.back() != key) page.keys.push_back(std::move(key));
       if (page.keys.size() == kSmallPage) page.next = at->first;
     }

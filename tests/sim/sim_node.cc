@@ -85,7 +85,8 @@ Status SimNode::open(io::SimWorld& world, io::SimNetwork& network, io::SimDisk& 
                        .location = "/bucket",
                        .interval = options_.backup_interval,
                        .keep = options_.bucket_keep,
-                       .cache_bytes = kSimCacheBytes});
+                       .cache_bytes = kSimCacheBytes,
+                       .scrub_interval = 10 * options_.backup_interval});
   }
   for (std::uint32_t number = 0; number < options_.shards; ++number) {
     Shard& shard = shards_.emplace_back();

@@ -16,6 +16,7 @@ constexpr std::size_t kCheckpointHeadBytes = 12;
 constexpr std::string_view kSharedWords = "shares checkpoints up to ";
 constexpr std::string_view kBeganWords = "its own history since ";
 constexpr std::string_view kPartialLine = "restored from a partial checkpoint";
+constexpr std::string_view kRestoredLine = "begun by a restore";
 
 /// 0 unless the text is a number.
 template <class Number>
@@ -88,6 +89,7 @@ TimelineListing parse_marker(std::string_view text) {
     if (line.starts_with(kSharedWords)) listing.shared = number_in<std::uint64_t>(line.substr(kSharedWords.size()));
     if (line.starts_with(kBeganWords)) listing.began_ms = number_in<std::int64_t>(line.substr(kBeganWords.size()));
     if (line == kPartialLine) listing.from_partial = true;
+    if (line == kRestoredLine) listing.restored = true;
   }
   return listing;
 }
@@ -127,6 +129,7 @@ io::Flow<Status> create_timeline(object_store::Bucket& bucket, Timeline timeline
   if (before.timeline() != 0) text += fmt::format("{}{}\n", kSharedWords, origin.shared);
   text += fmt::format("{}{}\n", kBeganWords, origin.began_ms);
   if (origin.from_partial) text += fmt::format("{}\n", kPartialLine);
+  if (origin.restored) text += fmt::format("{}\n", kRestoredLine);
   co_return co_await bucket.put(marker_key(timeline), text);
 }
 

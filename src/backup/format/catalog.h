@@ -28,6 +28,8 @@ struct TimelineListing {
   std::int64_t began_ms = INT64_MAX;
   /// The timeline was restored from a partial checkpoint, so it may lack records of any ancestor.
   bool from_partial = false;
+  /// A restore has begun the timeline. Markers before 0.5.0 do not say.
+  bool restored = false;
   /// False if the bucket has the timeline's checkpoints, but has lost its marker. Its ancestors are then unknown.
   bool has_marker = true;
 };
@@ -45,6 +47,7 @@ struct Origin {
   std::uint64_t shared = 0;
   std::int64_t began_ms = 0;
   bool from_partial = false;
+  bool restored = false;
 };
 /// Writes a hold into each timeline in `needed`, and then the marker of `timeline`, which follows that of `before`.
 io::Flow<Status> create_timeline(object_store::Bucket& bucket, Timeline timeline, metadata::BackupState before,

@@ -46,7 +46,7 @@ class BucketCheck {
       for (const std::string& key : page.keys) {
         const Timeline timeline = parse_timeline(key.substr(0, key.find('/'))).value_or(0);
         const bool known = key.starts_with(kMarkers) || key.starts_with(holds_of(timeline)) ||
-                           key.starts_with(checkpoints_of(timeline)) || ClaimName::parse(key);
+                           key.starts_with(checkpoints_of(timeline)) || ClaimName::parse(key) || DamageNote::parse(key);
         if (DataName::parse(key)) {
           objects_[key] = false;
         } else if (!known && report_.unknown.size() < kMaxListed) {

@@ -51,6 +51,20 @@ std::optional<ClaimName> ClaimName::parse(std::string_view key) {
   return name.key() == key || name.key() + ".new" == key ? std::optional(name) : std::nullopt;
 }
 
+std::string DamageNote::key() const {
+  return fmt::format("{}{}-{}-{}-{}", damage_notes_of(timeline), partition, segment, first, last);
+}
+
+std::optional<DamageNote> DamageNote::parse(std::string_view key) {
+  std::string_view rest = key;
+  const DamageNote note{.timeline = take_number(rest, "", 16),
+                        .partition = take_number(rest, "/damaged/"),
+                        .segment = take_number(rest, "-"),
+                        .first = take_number(rest, "-"),
+                        .last = take_number(rest, "-")};
+  return note.key() == key ? std::optional(note) : std::nullopt;
+}
+
 DataName DataName::index_of(const metadata::Upload& upload) {
   if (upload.has_shared()) return {upload.timeline(), kShared, 0, upload.version(), upload.nonce()};
   return {upload.timeline(), upload.partition(), upload.segment(), upload.version(), upload.nonce()};

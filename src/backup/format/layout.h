@@ -21,6 +21,7 @@ inline std::string marker_key(Timeline timeline) { return kMarkers + timeline_na
 inline std::string checkpoints_of(Timeline timeline) { return timeline_name(timeline) + "/checkpoints/"; }
 inline std::string holds_of(Timeline timeline) { return timeline_name(timeline) + "/holds/"; }
 inline std::string claims_of(Timeline timeline) { return timeline_name(timeline) + "/claims/"; }
+inline std::string damage_notes_of(Timeline timeline) { return timeline_name(timeline) + "/damaged/"; }
 inline std::string data_of(Timeline timeline) { return timeline_name(timeline) + "/data/"; }
 inline std::string hold_key(Timeline held, Timeline by) { return holds_of(held) + timeline_name(by); }
 
@@ -46,6 +47,20 @@ struct ClaimName {
   static std::optional<ClaimName> parse(std::string_view key);
 };
 inline constexpr std::string_view kClaimText = "walrus claim 1\n";
+
+/// The key of a note that an object was found missing or damaged, and could not be written again. The uploads of the
+/// segment with versions from `first` to `last` need that object. The note's content is kDamageNoteText.
+struct DamageNote {
+  Timeline timeline = 0;  ///< whose checkpoints it concerns
+  std::uint64_t partition = 0;
+  std::uint64_t segment = 0;
+  std::uint64_t first = 0;
+  std::uint64_t last = 0;
+
+  std::string key() const;
+  static std::optional<DamageNote> parse(std::string_view key);
+};
+inline constexpr std::string_view kDamageNoteText = "walrus damage 1\n";
 
 /// An object of an upload, or one that several share.
 struct DataName {

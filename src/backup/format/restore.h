@@ -16,6 +16,7 @@ struct RestoreOptions {
   Choice choice = {};
   std::string location = {};
   bool drill = false;  ///< neither the restore nor the new cluster writes to the bucket
+  bool again = false;  ///< even if the bucket shows that this restore was done before
   NodeId node;
   Uuid disk_id;
   std::string peer_address = {};
@@ -32,6 +33,7 @@ struct Restored {
   metadata::Snapshot state;  ///< for metadata::found_cluster()
   std::int64_t recovery_point_ms = 0;
   std::vector<std::string> behind = {};  ///< partitions that end before the recovery point
+  bool is_damaged = false;               ///< the checkpoint needs an object that is known to be lost
 };
 io::Flow<Result<Restored>> restore_cluster(object_store::Bucket& bucket, RestoreOptions options);
 

@@ -3,8 +3,10 @@
 #include <fmt/core.h>
 
 #include "backup/format/layout.h"
+#include "backup/service/lost_uploads.h"
 #include "backup/service/missing_uploads.h"
 #include "metadata/state/backup/backup_claims.h"
+#include "metadata/state/backup/lost_records.h"
 
 namespace walrus::backup {
 namespace {
@@ -60,8 +62,13 @@ io::Flow<Result<std::string>> request_checkpoint(const Context& context, Checkpo
     WALRUS_CO_TRY(co_await context.propose(change));
   }
   for (;; co_await io::delay(context.loop, kSearchPause)) {
+    (void)co_await recheck_lost_records(context);  // the next step names an outage of the bucket
     WALRUS_CO_ASSIGN(std::string text, co_await await_checkpoint(context, deadline));
     const Status found = co_await expect_all_uploads(context, deadline);
+    const metadata::ViewPtr view = context.metadata.view();
+    if (const auto lost = metadata::all_lost_records(*view); !lost.empty()) {
+      co_return fail(lost_records_error(*view, lost));
+    }
     if (found) co_return text;
     if (found.error().code == ErrorCode::kRefused) co_return fail(found.error());
     if (context.loop.now() + kSearchPause >= deadline) {

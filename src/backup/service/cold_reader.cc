@@ -22,9 +22,10 @@ Result<T> retriable(Result<T> result) {
 
 }  // namespace
 
-ColdReader::ColdReader(const Context& context, storage::DecompressionBudget& budget)
+ColdReader::ColdReader(const Context& context, storage::DecompressionBudget& budget, ReportFailedRead failed_read)
     : context_(context),
       budget_(budget),
+      failed_read_(std::move(failed_read)),
       indexes_(context, context.options.cache_bytes / kIndexShare),
       blocks_(context, context.options.cache_bytes / kIndexShare * (kIndexShare - 1)) {}
 
@@ -65,10 +66,12 @@ bool ColdReader::must_wait(const metadata::SegmentInfo& segment, Offset from, io
 
 void ColdReader::read(PartitionId partition, const metadata::SegmentInfo& segment, Offset from, std::size_t max_bytes,
                       storage::BatchesDone done) {
-  load_block(segment, from,
-             [this, partition, from, max_bytes, done = std::move(done)](const Result<Loaded>& block) mutable {
-               done(block ? retriable(take(partition, *block, from, max_bytes)) : fail(block.error()));
-             });
+  load_block(
+      segment, from,
+      [this, partition, id = segment.id, from, max_bytes, done = std::move(done)](const Result<Loaded>& block) mutable {
+        if (!block) failed_read_({partition, id}, from);
+        done(block ? retriable(take(partition, *block, from, max_bytes)) : fail(block.error()));
+      });
 }
 
 Result<storage::Batches> ColdReader::take(PartitionId partition, const Loaded& block, Offset from,

@@ -13,7 +13,7 @@ namespace walrus::backup {
 
 class ColdReader : public sealed::ColdSource {
  public:
-  ColdReader(const Context& context, storage::DecompressionBudget& budget);
+  ColdReader(const Context& context, storage::DecompressionBudget& budget, ReportFailedRead failed_read);
 
   void read(PartitionId partition, const metadata::SegmentInfo& segment, Offset from, std::size_t max_bytes,
             storage::BatchesDone done) override;
@@ -41,6 +41,7 @@ class ColdReader : public sealed::ColdSource {
 
   const Context& context_;
   storage::DecompressionBudget& budget_;
+  const ReportFailedRead failed_read_;
   DownloadCache indexes_;
   DownloadCache blocks_;
   // One block at a time of those that are larger than all of `blocks_`. There it would wait for an empty cache, and

@@ -13,6 +13,7 @@
 #include "metadata/metadata_client.h"
 #include "metadata/state/backup/backup.h"
 #include "object_store/bucket.h"
+#include "storage/segment.h"
 
 namespace walrus::backup {
 
@@ -26,6 +27,7 @@ struct Options {
   std::int64_t directory_born_ns = 0;  ///< the birth time of the node's directory; 0: not known
   bool only_reads = false;             ///< the node is a test copy, and tells the cluster that it has no bucket
   std::size_t max_uploads = SIZE_MAX;  ///< of one shard at a time
+  io::Duration scrub_interval = {};    ///< 0: the bucket is scrubbed only on request
 };
 
 /// The counters of one node. Any thread.
@@ -34,6 +36,7 @@ struct BucketCounters {
   std::atomic<std::uint64_t> downloaded_bytes = 0;
   std::atomic<std::uint64_t> deleted_objects = 0;
   std::atomic<std::uint64_t> failures = 0;
+  std::atomic<std::uint64_t> damaged_uploads = 0;
   std::atomic<std::uint64_t> cache_bytes = 0;
 };
 
@@ -46,6 +49,8 @@ struct Context {
   Options options;
   /// Afterwards this node would notice the loss of anything that it has made durable so far. Only for checkpoints.
   std::function<io::Flow<>()> flush_witnesses = {};
+  /// At least one batch with the record at this offset, from a node that holds the segment. Only for repairs.
+  std::function<void(storage::SegmentKey, Offset from, storage::BatchesDone)> read_records = {};
   /// For the age of checkpoints and of deleted partitions. NodeBackup starts it.
   std::shared_ptr<io::RunningClock> clock = std::make_shared<io::RunningClock>(loop);
 
@@ -61,6 +66,9 @@ struct Context {
 
 /// Gets the outcome of each attempt at one kind of work, for `status`.
 using ReportOutcome = std::function<void(const Status&)>;
+
+/// Gets the segment and the offset of a read from the bucket that has failed.
+using ReportFailedRead = std::function<void(storage::SegmentKey, Offset)>;
 
 inline std::vector<metadata::PartitionPtr> all_partitions(const metadata::View& view) {
   std::vector<metadata::PartitionPtr> partitions;

@@ -126,8 +126,7 @@ io::Flow<> DownloadCache::download(Position entry) {
       code_probe<"a read from the bucket fails">();
       log::warn("bucket: a read has failed: {}", result.error().message());
     }
-    const char* const cause =
-        is_damage(result.error()) ? ": an object is missing or damaged, and `walrus-cli bucket check` names it" : "";
+    const char* const cause = is_damage(result.error()) ? ": an object is missing or damaged" : "";
     result = fail(ErrorCode::kUnavailable, std::string("the bucket cannot be read") + cause);
   }
   entry->result = result;

@@ -1,33 +1,43 @@
 #include "backup/service/missing_uploads.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
-#include <ranges>
+#include <iterator>
 #include <utility>
+#include <vector>
 
+#include "backup/format/upload_check.h"
 #include "backup/format/upload_index.h"
-#include "base/log.h"
+#include "backup/service/lost_uploads.h"
+#include "backup/service/upload_repair.h"
 
 namespace walrus::backup {
 namespace {
 
-constexpr std::size_t kMaxNamedPartitions = 5;
+bool is_listed(const Extent& extent, const FolderListing& listing) {
+  const auto object = listing.find(extent.key);
+  return object != listing.end() && object->second >= extent.position + extent.size;
+}
 
-/// Makes the cluster forget the upload, as `view` has it, of a segment that a node holds.
-io::Flow<Status> upload_again(const Context& context, const metadata::View& view, PartitionId partition,
-                              const metadata::SegmentInfo& segment) {
-  metadata::ChangeBackup change;
-  metadata::Upload& nothing = *change.mutable_upload();
-  nothing.set_timeline(view.backup().state.timeline());
-  nothing.set_partition(partition.value());
-  nothing.set_segment(segment.id.value());
-  nothing.set_version(view.version());
-  nothing.set_end(segment.base.value());
-  WALRUS_CO_TRY(co_await context.propose(change));
-  log::warn("bucket: objects are missing in {}; the segment is uploaded again", DataName::folder_of(*segment.upload));
-  co_return Status();
+/// The folder has just as many objects and bytes as the upload has written there.
+bool adds_up(const metadata::Upload& upload, const FolderListing& listing) {
+  std::uint64_t bytes = 0;
+  for (const auto& [key, size] : listing) bytes += size;
+  if (listing.size() != own_objects(upload)) return false;
+  if (upload.has_shared()) return bytes + upload.shared().block_bytes() == upload.bytes();
+  return bytes == upload.bytes() + upload.index_bytes() + upload.producers_bytes() &&
+         is_listed(Extent::producers_of(upload), listing);
+}
+
+io::Flow<Result<bool>> has_own_objects(object_store::Bucket& bucket, const metadata::Upload& upload,
+                                       const FolderListing& listing) {
+  if (adds_up(upload, listing)) co_return true;
+  if (!upload.has_shared() && !is_listed(Extent::producers_of(upload), listing)) co_return false;
+  const auto index = co_await download_index(bucket, upload);
+  if (!index) co_return is_fault_of_object(index.error()) ? Result<bool>(false) : fail(index.error());
+  for (std::size_t i = 0; i < index->size(); ++i) {
+    if ((*index)[i].number != 0 && !is_listed((*index)[i].extent(upload), listing)) co_return false;
+  }
+  co_return true;
 }
 
 }  // namespace
@@ -49,73 +59,50 @@ UnseenUploads::UnseenUploads(metadata::ViewPtr view, std::optional<Timeline> onl
   }
 }
 
-bool UnseenUploads::tick_off(const std::string& folder, const std::vector<std::string>& keys, bool trusts_count) {
-  if (DataName::parse(keys.front())->shared()) {
-    for (const std::string& key : keys) unseen_.erase(key);
-    return false;
+io::Flow<Status> UnseenUploads::tick_off(object_store::Bucket& bucket, std::string folder,
+                                         const FolderListing& listing) {
+  if (DataName::parse(listing.begin()->first)->shared()) {
+    for (const auto& [key, size] : listing) {
+      for (auto [at, end] = unseen_.equal_range(key); at != end;) {
+        at = is_listed(Extent::producers_of(*at->second.segment->upload), listing) ? unseen_.erase(at) : std::next(at);
+      }
+    }
+    co_return Status();
   }
-  bool in_doubt = false;
   for (auto [at, end] = unseen_.equal_range(folder); at != end;) {
-    const metadata::Upload& upload = *at->second.segment->upload;
-    const bool has_index = upload.has_shared() || std::ranges::count(keys, DataName::index_of(upload).key()) > 0;
-    const bool may_be_whole = has_index && keys.size() >= own_objects(upload);
-    const bool is_whole = may_be_whole && (trusts_count || keys.size() == own_objects(upload));
-    in_doubt = in_doubt || (may_be_whole && !is_whole);
+    WALRUS_CO_ASSIGN(const bool is_whole, co_await has_own_objects(bucket, *at->second.segment->upload, listing));
     at = is_whole ? unseen_.erase(at) : std::next(at);
-  }
-  return in_doubt;
-}
-
-io::Flow<Status> UnseenUploads::tick_off_by_index(object_store::Bucket& bucket, std::string folder,
-                                                  std::vector<std::string> keys) {
-  std::ranges::sort(keys);
-  for (auto [at, end] = unseen_.equal_range(folder); at != end;) {
-    const metadata::Upload& upload = *at->second.segment->upload;
-    const auto index = co_await download_index(bucket, upload);
-    if (!index && !is_damage(index.error())) co_return fail(index.error());
-    const auto is_listed = [&](const std::string& key) {
-      return !key.starts_with(folder) || std::ranges::binary_search(keys, key);
-    };
-    at = index && std::ranges::all_of(index->keys(upload), is_listed) ? unseen_.erase(at) : std::next(at);
   }
   co_return Status();
 }
 
 io::Flow<Status> UnseenUploads::judge(const Context& context) const {
-  const metadata::ViewPtr now = context.metadata.view();
-  std::map<std::pair<std::string, std::uint32_t>, Offset> gone;  // up to this end, by topic and partition
+  std::map<PartitionId, metadata::LostRecords> lost;
   Status outcome;
   for (const auto& [place, wanted] : unseen_) {
-    // The objects of an upload that was given up meanwhile may have been swept.
-    const metadata::PartitionPtr partition = now->find_partition(wanted.partition);
-    const metadata::SegmentInfo* const segment = partition ? partition->segments.find(wanted.segment->id) : nullptr;
-    if (!segment || !segment->upload || segment->upload->recorded() != wanted.segment->upload->recorded()) continue;
-    if (segment->remote()) {
-      Offset& end = gone[{partition->topic->name, partition->index}];
-      end = std::max(end, segment->end);
-    } else {
-      (void)co_await upload_again(context, *now, partition->id, *segment);  // on failure the next search retries
+    const auto verdict = co_await check_upload(context, wanted.partition, *wanted.segment);
+    if (!verdict && verdict.error().code != ErrorCode::kConflict) co_return fail(verdict.error());
+    if (verdict && verdict->is_whole()) continue;
+    if (!verdict || verdict->kind == UploadVerdict::Kind::kGivenUp) {
       outcome = fail(ErrorCode::kConflict, "objects are missing in " + place + ", and are uploaded again");
+      continue;
     }
+    const auto [range, is_first] = lost.try_emplace(wanted.partition);
+    range->second.set_partition(wanted.partition.value());
+    range->second.set_from(std::min(is_first ? UINT64_MAX : range->second.from(), verdict->from.value()));
+    range->second.set_to(std::max(range->second.to(), verdict->to.value()));
   }
-  if (gone.empty()) co_return outcome;
-  std::vector<std::string> names;
-  for (const auto& [name, end] : gone | std::views::take(kMaxNamedPartitions)) {
-    names.push_back(fmt::format("topic {} partition {} before offset {}", name.first, name.second, end));
-  }
-  if (gone.size() > names.size()) names.push_back(fmt::format("{} more partitions", gone.size() - names.size()));
-  co_return fail(ErrorCode::kRefused,
-                 fmt::format("the checkpoint lacks records that are gone from the bucket and that no node has: {}. "
-                             "Put the objects back, or trim or delete the topic. A trim deletes all records before "
-                             "that offset. So first run `walrus-cli bucket check`: if it names an earlier checkpoint "
-                             "without a fault, you can restore the records up to that one",
-                             fmt::join(names, ", ")));
+  if (lost.empty()) co_return outcome;
+  std::vector<metadata::LostRecords> ranges;
+  ranges.reserve(lost.size());
+  for (const auto& [partition, range] : lost) ranges.push_back(range);
+  co_return fail(lost_records_error(*view_, ranges));
 }
 
 io::Flow<Status> list_folders(object_store::Bucket& bucket, Timeline timeline, VisitFolder visit) {
   object_store::Response page;
   std::string folder;
-  std::vector<std::string> keys;
+  FolderListing listing;
   do {
     WALRUS_CO_ASSIGN(page,
                      co_await bucket.call(
@@ -123,12 +110,14 @@ io::Flow<Status> list_folders(object_store::Bucket& bucket, Timeline timeline, V
     for (const std::string& key : page.keys) {
       const auto name = DataName::parse(key);
       if (!name || name->timeline != timeline) continue;
-      if (name->folder() != folder && !keys.empty()) WALRUS_CO_TRY(co_await visit(folder, std::exchange(keys, {})));
+      if (name->folder() != folder && !listing.empty()) {
+        WALRUS_CO_TRY(co_await visit(folder, std::exchange(listing, {})));
+      }
       folder = name->folder();
-      keys.push_back(key);
+      listing[key] = page.sizes[key];
     }
   } while (!page.next.empty());
-  co_return keys.empty() ? Status() : co_await visit(folder, std::move(keys));
+  co_return listing.empty() ? Status() : co_await visit(folder, std::move(listing));
 }
 
 io::Flow<Status> expect_all_uploads(const Context& context, io::TimePoint deadline) {
@@ -136,13 +125,11 @@ io::Flow<Status> expect_all_uploads(const Context& context, io::TimePoint deadli
       co_await context.bucket.compute([view = context.metadata.view()] { return UnseenUploads(view, std::nullopt); });
   if (unseen.lacks_forgotten()) co_return fail(ErrorCode::kConflict, "objects were missing, and are uploaded again");
   // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): this flow awaits every call of it
-  const auto visit = [&](std::string folder, std::vector<std::string> keys) -> io::Flow<Status> {
+  const auto visit = [&](std::string folder, FolderListing listing) -> io::Flow<Status> {
     if (context.loop.now() >= deadline) {
       co_return fail(ErrorCode::kTimedOut, "its objects are not all listed yet; ask again, with a longer wait");
     }
-    std::erase_if(keys, [](const std::string& key) { return key.ends_with(".new"); });
-    if (keys.empty() || !unseen.tick_off(folder, keys, false)) co_return Status();
-    co_return co_await unseen.tick_off_by_index(context.bucket, std::move(folder), std::move(keys));
+    co_return co_await unseen.tick_off(context.bucket, std::move(folder), listing);
   };
   for (const Timeline timeline : unseen.timelines()) {
     WALRUS_CO_TRY(co_await list_folders(context.bucket, timeline, std::ref(visit)));

@@ -1,19 +1,23 @@
-// Finds the segments whose objects the bucket has lost, and has them uploaded again where a node holds them.
+// Finds the uploads whose objects a listing lacks, or shows with too few bytes, and has them repaired
+// (upload_repair.h).
 //
 // Failure: call again. Loop thread only.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "backup/format/layout.h"
 #include "backup/service/context.h"
 
 namespace walrus::backup {
+
+/// The sizes of the objects of one folder, by key. Not empty.
+using FolderListing = std::map<std::string, std::uint64_t>;
 
 /// The uploads of a view whose objects no listing has shown yet.
 class UnseenUploads {
@@ -24,11 +28,9 @@ class UnseenUploads {
   const std::set<Timeline>& timelines() const { return timelines_; }
   /// A segment is being uploaded again, and no checkpoint has waited for that yet.
   bool lacks_forgotten() const { return lacks_forgotten_; }
-  /// Ticks off the uploads of a folder by counting its listed objects. True if the count leaves some in doubt, so that
-  /// only their indexes can show whether objects are missing.
-  bool tick_off(const std::string& folder, const std::vector<std::string>& keys, bool trusts_count);
-  /// Ticks off the uploads of a folder whose indexes name only listed objects.
-  io::Flow<Status> tick_off_by_index(object_store::Bucket& bucket, std::string folder, std::vector<std::string> keys);
+  /// Ticks off the uploads whose objects the folder has. That costs a request only for an upload that is not alone in
+  /// its folder, or whose size differs.
+  io::Flow<Status> tick_off(object_store::Bucket& bucket, std::string folder, const FolderListing& listing);
   /// Handles the uploads that were not ticked off. For the errors, see expect_all_uploads().
   io::Flow<Status> judge(const Context& context) const;
 
@@ -44,12 +46,12 @@ class UnseenUploads {
   bool lacks_forgotten_ = false;
 };
 
-/// Lists the data of a timeline, and awaits `visit(folder, keys)` for each folder. Leaves out foreign keys.
-using VisitFolder = std::function<io::Flow<Status>(std::string folder, std::vector<std::string> keys)>;
+/// Lists the data of a timeline, and awaits `visit(folder, listing)` for each folder. Leaves out foreign keys.
+using VisitFolder = std::function<io::Flow<Status>(std::string folder, FolderListing listing)>;
 io::Flow<Status> list_folders(object_store::Bucket& bucket, Timeline timeline, VisitFolder visit);
 
 /// Lists the objects of all uploads. kRefused, with the topic, if some are missing whose records no node has. kConflict
-/// if others are missing: those are uploaded again. kTimedOut after `deadline`.
+/// if others are missing, and are not uploaded again yet. kTimedOut after `deadline`.
 io::Flow<Status> expect_all_uploads(const Context& context, io::TimePoint deadline);
 
 }  // namespace walrus::backup

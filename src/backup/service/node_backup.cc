@@ -87,9 +87,14 @@ ReportOutcome NodeBackup::reporter_for(std::uint32_t shard) {
   };
 }
 
+ReportFailedRead NodeBackup::failed_read_reporter() {
+  return [this](storage::SegmentKey key, Offset from) {
+    context_.loop.post([this, key, from] { uploads_.note_failed_read(key, from); });
+  };
+}
+
 bool NodeBackup::coordinates(const metadata::View& view) const {
-  const auto first = std::ranges::find_if(view.nodes(), [&](const auto& node) { return view.is_up(node.first); });
-  return first != view.nodes().end() && first->first == context_.options.self && !view.backup().state.drill() &&
+  return metadata::lowest_node_up(view) == context_.options.self && !view.backup().state.drill() &&
          metadata::all_nodes_name(view, context_.options.location);
 }
 

@@ -16,6 +16,7 @@
 #include "backup/service/context.h"
 #include "backup/service/rival_watch.h"
 #include "backup/service/topic_restore.h"
+#include "backup/service/upload_watch.h"
 
 namespace walrus::backup {
 
@@ -27,6 +28,9 @@ class NodeBackup {
 
   /// For the uploader of a shard; any thread may call the result.
   ReportOutcome reporter_for(std::uint32_t shard);
+  /// For the readers of a shard; any thread may call the result.
+  ReportFailedRead failed_read_reporter();
+  UploadWatch& uploads() { return uploads_; }
   /// One at a time; kOverloaded otherwise.
   void restore(TopicRestore request, TextDone done);
   /// See checkpoint_request.h. A few at a time; kOverloaded otherwise.
@@ -54,6 +58,7 @@ class NodeBackup {
   std::vector<std::string> notices_;           // notices that were already logged
   Timeline next_timeline_ = 0;                 // kept over failed attempts, which may have written its marker
   Timeline contested_ = 0;                     // a timeline known to have another writer
+  UploadWatch uploads_{context_, [this](const std::string& work, const Status& outcome) { note(work, outcome); }};
   io::RunningFlow reporting_;
   io::RunningFlow timeline_;
   io::RunningFlow checkpointing_;

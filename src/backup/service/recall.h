@@ -1,4 +1,4 @@
-// Brings the evicted segments of topics with remote.storage.enable=false back to the nodes, the newest first. It only
+// Brings the evicted segments of topics that do not ask for tiering back to the nodes, the newest first. It only
 // ends their eviction, a few at a time; repair then copies them from the bucket (controller/repair/repair.h).
 //
 // Failure: the other partitions go on, and the next round tries again. Loop thread only.

@@ -58,7 +58,9 @@ io::Flow<Result<std::optional<Tail>>> SegmentUpload::read_tail() {
   const std::uint64_t pace = upload_.bytes() - std::min(upload_.bytes(), before);
   if (object_.size() * object_.size() > 2 * pace * kBytesOfARequest) co_return std::nullopt;
   co_await io::delay(context_.loop, limit_.charge(object_.size(), context_.loop.now()));
-  upload_.mutable_shared()->set_passed_ms(context_.metadata.view()->backup().state.passed_ms());
+  const metadata::ViewPtr view = context_.metadata.view();
+  upload_.mutable_shared()->set_passed_ms(view->backup().state.passed_ms());
+  if (view->has(metadata::Feature::kCheckedUploads)) upload_.mutable_shared()->set_block_bytes(blocks_.back().size);
   co_return Tail{upload_, std::move(blocks_), std::move(object_), std::move(producers_)};
 }
 

@@ -12,14 +12,22 @@ namespace walrus::backup {
 
 class ShardBackup {
  public:
-  ShardBackup(Context context, ShardParts shard, ReportOutcome report)
-      : context_(std::move(context)), shard_(std::move(shard)), cold_(context_, shard_.reader.decompressed()) {
+  ShardBackup(Context context, ShardParts shard, ReportOutcome report, ReportFailedRead failed_read)
+      : context_(std::move(context)),
+        shard_(std::move(shard)),
+        cold_(context_, shard_.reader.decompressed(), std::move(failed_read)) {
     shard_.reader.set_cold_source(&cold_);
     cuts_.emplace(context_, shard_);
     uploader_.emplace(context_, shard_, std::move(report));
   }
   ShardBackup(const ShardBackup&) = delete;
   ~ShardBackup() { shard_.reader.set_cold_source(nullptr); }
+
+  /// For Context::read_records.
+  void read_records(storage::SegmentKey key, Offset from, storage::BatchesDone done) {
+    if (!uploader_) return done(fail(ErrorCode::kShuttingDown));
+    uploader_->read(key, from, kBlockBytes, std::move(done));
+  }
 
   /// Call it before the store closes.
   void stop() {

@@ -4,13 +4,16 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <ranges>
 #include <set>
 
 #include "backup/format/catalog.h"
+#include "backup/format/damage_notes.h"
 #include "backup/format/upload_index.h"
 #include "backup/service/claim.h"
 #include "backup/service/missing_uploads.h"
 #include "metadata/state/backup/backup_claims.h"
+#include "metadata/state/backup/lost_records.h"
 
 namespace walrus::backup {
 namespace {
@@ -77,9 +80,13 @@ class Sweep {
   io::Flow<Status> run() {
     if (metadata::deletion_needs_consent(*view_)) co_return Status();
     WALRUS_CO_TRY(co_await look_for_holds());
-    WALRUS_CO_ASSIGN(const bool has_checkpoint, co_await expire());
-    if (!has_checkpoint) co_return Status();
+    const Result<bool> has_checkpoint = co_await expire();
+    if (!has_checkpoint && is_damage(has_checkpoint.error())) {
+      (void)co_await expect_all_uploads(context_, io::TimePoint::max());  // a damaged checkpoint must not hide more
+    }
+    if (!has_checkpoint || !*has_checkpoint) co_return has_checkpoint ? Status() : fail(has_checkpoint.error());
     WALRUS_CO_TRY(co_await look_for_holds());  // again: a restore may use a checkpoint that has just expired
+    WALRUS_CO_TRY(co_await remove_expired_notes());
     needs_ = co_await context_.bucket.compute(
         [oldest = std::move(oldest_), view = view_] { return std::make_unique<Needs>(oldest.state(), view); });
     const Status swept = co_await sweep_data();
@@ -94,11 +101,24 @@ class Sweep {
     co_return Status();
   }
 
+  io::Flow<Status> remove_expired_notes() {
+    WALRUS_CO_ASSIGN(const auto notes, co_await list_damage_notes(context_.bucket, timeline_));
+    if (notes.empty() || held_) co_return Status();
+    const std::vector<bool> needed = needs_noted_objects(oldest_.state(), notes);
+    std::vector<std::string> keys;
+    for (std::size_t i = 0; i < notes.size(); ++i) {
+      if (!needed[i] && notes[i].last < oldest_.state().version()) keys.push_back(notes[i].key());
+    }
+    co_return co_await remove(std::move(keys));
+  }
+
   /// Keeps the newest complete checkpoint that is older than the window, so that every time within it can be restored.
-  /// Under a hold none expires: the other cluster may have no checkpoint of its own yet.
+  /// Under a hold none expires: the other cluster may have no checkpoint of its own yet. Nor while records are lost:
+  /// an earlier checkpoint may have them in other objects.
   io::Flow<Result<bool>> expire() {
     const auto keep_ms = static_cast<std::uint64_t>(context_.options.keep / std::chrono::milliseconds(1));
     WALRUS_CO_ASSIGN(auto keys, co_await context_.bucket.list(checkpoints_of(timeline_)));
+    const bool may_expire = !held_ && metadata::all_lost_records(*view_).empty();
     std::optional<CheckpointName> oldest;
     std::vector<CheckpointName> names;
     for (const std::string& key : keys) {
@@ -106,7 +126,7 @@ class Sweep {
       if (!name || name->version < view_->backup().state.kept_from()) continue;
       names.push_back(*name);
       const bool is_old = name->passed_ms + keep_ms <= view_->backup().state.passed_ms();
-      if (!oldest || (name->complete && is_old && !held_)) oldest = name;
+      if (!oldest || (name->complete && is_old && may_expire)) oldest = name;
     }
     WALRUS_CO_TRY(co_await expect_own_checkpoints(context_, timeline_, names));
     if (!oldest) co_return false;
@@ -146,12 +166,16 @@ class Sweep {
     deleted_ = std::move(still_deleted_);
     if (!held_ && oldest_is_complete_) WALRUS_CO_TRY(co_await release_holds());
     const Status judged = co_await needs_->unseen.judge(context_);
-    co_return judged || judged.error().code == ErrorCode::kConflict ? Status() : judged;
+    // Where the metadata records lost records, they are a finding of their own.
+    const bool is_recorded = !judged && judged.error().code == ErrorCode::kRefused &&
+                             !metadata::all_lost_records(*context_.metadata.view()).empty();
+    co_return judged || is_recorded || judged.error().code == ErrorCode::kConflict ? Status() : judged;
   }
 
-  io::Flow<Status> sweep_folder(std::string folder, std::vector<std::string> keys) {
-    needs_->unseen.tick_off(folder, keys, true);
+  io::Flow<Status> sweep_folder(std::string folder, FolderListing listing) {
+    WALRUS_CO_TRY(co_await needs_->unseen.tick_off(context_.bucket, folder, listing));
     if (held_) co_return Status();
+    std::vector<std::string> keys(std::views::keys(listing).begin(), std::views::keys(listing).end());
     if (!is_long_deleted(*DataName::parse(keys.front()))) co_await keep_needed(folder, keys);
     dead_.insert(dead_.end(), keys.begin(), keys.end());
     co_return dead_.size() < kDeadKeysAtOnce ? Status() : co_await remove(std::exchange(dead_, {}));

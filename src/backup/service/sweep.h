@@ -8,7 +8,7 @@
 // complete checkpoint is left, the sweep deletes the objects of partitions that have been deleted for the whole window
 // (Options::keep), although that checkpoint lists them.
 //
-// The sweep also notices missing objects: their segments are uploaded again if a node has them.
+// The sweep also notices objects that are missing or too short (missing_uploads.h).
 //
 // Failure: the next sweep begins anew. kFenced: see claim.h. Loop thread only.
 #pragma once

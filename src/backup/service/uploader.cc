@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "backup/service/segment_upload.h"
+#include "backup/service/upload_repair.h"
 #include "base/code_probe.h"
 #include "metadata/scan.h"
 #include "metadata/state/backup/backup_claims.h"
@@ -149,17 +150,11 @@ void Uploader::find_copies(const metadata::View& view, const metadata::Partition
     return;
   }
   const metadata::BackupState& state = view.backup().state;
-  if (!may_write(view) || state.copies_size() >= metadata::kMaxUnconfirmedCopies) return;
+  if (!may_write_objects(context_, view) || state.copies_size() >= metadata::kMaxUnconfirmedCopies) return;
   for (std::size_t copies = 0; segment < evicted.end() && copies < kCopiesPerScan; ++segment) {
     if (consider(view, partition, *segment, found)) ++copies;
     if (failures_.contains({partition.id, segment->id})) return;  // the later ones would fail, too
   }
-}
-
-bool Uploader::may_write(const metadata::View& view) const {
-  const metadata::BackupState& state = view.backup().state;
-  return !state.drill() && !context_.options.only_reads && state.location() == context_.options.location &&
-         metadata::reaches_bucket(view, context_.options.self);
 }
 
 std::optional<Offset> Uploader::due_end(const metadata::View& view, const metadata::PartitionInfo& partition,
@@ -167,7 +162,8 @@ std::optional<Offset> Uploader::due_end(const metadata::View& view, const metada
   const metadata::BackupState& state = view.backup().state;
   if (is_settled(segment, state.timeline())) return std::nullopt;
   if (segment.remote() && waits_for_claim(state, partition.id, segment.id)) return std::nullopt;
-  if (uploader_of(view, partition, segment) != context_.options.self || !may_write(view)) return std::nullopt;
+  if (uploader_of(view, partition, segment) != context_.options.self || !may_write_objects(context_, view))
+    return std::nullopt;
   Offset end = segment.end;
   if (!segment.sealed()) {
     const auto after = cuts_.upper_bound({partition.id, segment.epoch});  // an earlier leader may have reported the cut

@@ -34,6 +34,9 @@ class Uploader {
  public:
   Uploader(const Context& context, const ShardParts& shard, ReportOutcome report);
 
+  /// At least one batch with the record at this offset, or an error.
+  void read(storage::SegmentKey key, Offset from, std::size_t max_bytes, storage::BatchesDone done);
+
  private:
   struct Failure {
     RetryDelay delay{std::chrono::seconds(2), std::chrono::minutes(5)};
@@ -60,7 +63,6 @@ class Uploader {
   bool consider(const metadata::View& view, const metadata::PartitionInfo& partition,
                 const metadata::SegmentInfo& segment, Found& found) const;
   void find_copies(const metadata::View& view, const metadata::PartitionInfo& partition, Found& found);
-  bool may_write(const metadata::View& view) const;
   /// Up to where this node has to upload the segment now.
   std::optional<Offset> due_end(const metadata::View& view, const metadata::PartitionInfo& partition,
                                 const metadata::SegmentInfo& segment) const;
@@ -72,7 +74,6 @@ class Uploader {
   bool finish(storage::SegmentKey key, const Status& outcome);
   io::Flow<Error> explain(metadata::PartitionPtr partition, const metadata::SegmentInfo& segment, Error error);
   void keep_index(storage::SegmentKey key, SharedBytes index);
-  void read(storage::SegmentKey key, Offset from, std::size_t max_bytes, storage::BatchesDone done);
 
   const Context& context_;
   const ShardParts& shard_;

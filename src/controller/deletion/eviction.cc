@@ -41,19 +41,6 @@ std::vector<Evictable> evictable_of(const metadata::View& view, const metadata::
   return found;
 }
 
-std::vector<metadata::Command> eviction_commands(const std::vector<Evictable>& chosen) {
-  std::vector<metadata::Command> commands;
-  for (const Evictable& each : chosen) {
-    if (commands.empty() || commands.back().change_backup().evict().partition() != each.partition.value()) {
-      commands.emplace_back();
-    }
-    metadata::ChangeBackup::Evict& evict = *commands.back().mutable_change_backup()->mutable_evict();
-    evict.set_partition(each.partition.value());
-    evict.add_segments(each.segment->id.value());
-  }
-  return commands;
-}
-
 }  // namespace
 
 void EvictionPlanner::add(const metadata::PartitionInfo& partition) {
@@ -71,14 +58,14 @@ void EvictionPlanner::add(const metadata::PartitionInfo& partition) {
   }
 }
 
-std::vector<metadata::Command> EvictionPlanner::commands() const {
+std::vector<Evictable> EvictionPlanner::chosen() const {
   std::vector<Evictable> chosen = due_;
   std::uint64_t bytes = goals_.excess_bytes;
   for (auto at = oldest_.begin(); at != oldest_.end() && bytes > 0; ++at) {
     chosen.push_back(at->second);
     bytes -= std::min(bytes, at->second.segment->bytes);
   }
-  return eviction_commands(chosen);
+  return chosen;
 }
 
 }  // namespace walrus::controller

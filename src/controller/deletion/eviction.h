@@ -1,4 +1,4 @@
-// Decides which segments leave the nodes because the bucket has them. Pure.
+// Decides which segments leave the nodes because the bucket has them: only those of topics that ask for tiering. Pure.
 //
 // No write should wait for the bucket, so what a new leader reads before it accepts writes stays on the nodes: the
 // segments of unfinished transactions, and the producer window for as long as producers retry.
@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "controller/deletion/passed_time.h"
-#include "metadata.pb.h"
 #include "metadata/state/view.h"
 
 namespace walrus::controller {
@@ -33,7 +32,8 @@ class EvictionPlanner {
 
   /// Call once for each partition of the view.
   void add(const metadata::PartitionInfo& partition);
-  std::vector<metadata::Command> commands() const;
+  /// The segments point into the view.
+  std::vector<Evictable> chosen() const;
 
  private:
   const metadata::View& view_;

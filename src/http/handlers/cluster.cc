@@ -139,6 +139,11 @@ Handled set_draining(Exchange& exchange) {
   co_return co_await changed_by(exchange, admin::set_draining(exchange.call(), node, exchange.request.method == "PUT"));
 }
 
+Handled get_join_token(Exchange& exchange) {
+  WALRUS_CO_ASSIGN(const std::string token, co_await admin::join_token(exchange.call()));
+  co_return json_response({{"token", token}});
+}
+
 Handled list_connections(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const Page page, Page::of(exchange.parameters));
   stats::Query query;

@@ -8,7 +8,8 @@ namespace walrus::http {
 // pages.cc
 Handler get_health, get_readiness, get_metrics, get_file;
 // cluster.cc
-Handler get_cluster, get_history, list_nodes, get_node, remove_node, set_draining, list_connections, close_connection;
+Handler get_cluster, get_join_token, get_history, list_nodes, get_node, remove_node, set_draining, list_connections,
+    close_connection;
 // topics.cc
 Handler list_topics, get_topic, create_topic, alter_topic, delete_topic, restore_topic, get_defaults, alter_defaults;
 // partitions.cc

@@ -30,6 +30,7 @@ peer::JoinReply join_reply(const peer::Join& join, const View& view, NodeId self
     if (node.state == NodeState::kRemoved) continue;
     add_address(reply, id, id == self ? own_address : node.peer_address);  // this node may have moved
   }
+  if (!join.raft_damaged()) reply.set_cluster_secret(std::string(view.cluster_secret()));
   const NodeInfo* const known = view.find_node(NodeId(join.node_id()));
   const bool has_its_disk =
       known != nullptr && known->state != NodeState::kRemoved && uuid_bytes(known->disk_id) == join.disk_id();

@@ -33,8 +33,16 @@ void Joining::add(const std::string& address) {
   if (!known && address != self_.peer_address()) addresses_.push_back(address);
 }
 
+std::optional<std::string> Joining::founding_obstacle() const {
+  return callbacks_.hooks.founding_obstacle ? callbacks_.hooks.founding_obstacle() : std::string();
+}
+
 peer::JoinReply Joining::waiting_reply() const {
   peer::JoinReply reply;
+  if (const std::optional<std::string> obstacle = founding_obstacle(); obstacle != "") {
+    if (obstacle) reply.set_obstacle(fmt::format("node {} begins no new cluster: {}", self_.node_id(), *obstacle));
+    return reply;
+  }
   reply.set_waiting_node(self_.node_id());
   for (const std::string& address : given_) reply.add_waiting_at(address);
   return reply;
@@ -68,7 +76,11 @@ void Joining::on_reply(const std::string& address, Result<io::Message> message) 
   }
   const auto reply = io::parse_header<peer::JoinReply>(*message, peer::JOIN_REPLY);
   if (!reply) return warn_once(address + ": " + reply.error().message());
+  if (!reply->cluster_secret().empty() && callbacks_.hooks.on_cluster_secret) {
+    callbacks_.hooks.on_cluster_secret(reply->cluster_secret());
+  }
   if (reply->cluster_id().size() == 16) return callbacks_.joined(*reply);
+  if (!reply->obstacle().empty()) return warn_once(reply->obstacle());
   for (const auto& node : reply->nodes()) add(node.peer_address());
   if (reply->waiting_node() != 0) on_waiting(address, *reply);
 }

@@ -11,6 +11,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,6 +19,7 @@
 #include "io/callback_guard.h"
 #include "io/log_rate_limiter.h"
 #include "io/transport.h"
+#include "metadata/service/join_hooks.h"
 #include "peer.pb.h"
 
 namespace walrus::metadata {
@@ -29,6 +31,7 @@ class Joining {
     std::function<void(const Error& reason)> refused;
     /// This node should bootstrap the cluster. Empty if it already belongs to one.
     std::function<void()> begin{};
+    JoinHooks hooks = {};
   };
 
   Joining(io::Loop& loop, io::Transport& transport, std::vector<std::string> addresses, peer::Join self,
@@ -50,6 +53,8 @@ class Joining {
   void on_reply(const std::string& address, Result<io::Message> reply);
   void on_waiting(const std::string& address, const peer::JoinReply& reply);
   void bootstrap_if_lowest_id();
+  /// See JoinHooks.
+  std::optional<std::string> founding_obstacle() const;
 
   io::Loop& loop_;
   io::Transport& transport_;

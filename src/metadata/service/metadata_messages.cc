@@ -128,8 +128,8 @@ void MetadataCore::on_address(NodeId from, const io::Message& message) {
 }
 
 void MetadataCore::start_joining(std::vector<std::string> addresses, bool may_begin) {
-  Joining::Callbacks callbacks{.joined = [this](const peer::JoinReply& reply) { on_joined(reply); },
-                               .refused = [this](const Error& reason) { refused(reason); }};
+  Joining::Callbacks callbacks{std::bind_front(&MetadataCore::on_joined, this),
+                               std::bind_front(&MetadataCore::refused, this), nullptr, options_.join_hooks};
   if (may_begin) callbacks.begin = [this] { begin_cluster(); };
   joining_ = std::make_unique<Joining>(loop_, transport_, std::move(addresses), self_as_join(), std::move(callbacks));
   joining_->start();

@@ -33,6 +33,7 @@
 #include "io/loop.h"
 #include "io/transport.h"
 #include "metadata/metadata_client.h"
+#include "metadata/service/join_hooks.h"
 #include "metadata/state/feature_level.h"
 #include "raft/status.h"
 
@@ -60,6 +61,7 @@ struct MetadataServiceOptions {
   std::uint64_t snapshot_threshold = limits::kSnapshotThresholdEntries;  ///< as in raft::ConsensusOptions
   std::uint64_t snapshot_trailing = limits::kSnapshotTrailingEntries;
 
+  JoinHooks join_hooks = {};
   /// The cluster that this node belongs to became known (new or joined). Called once, on the node loop, before the
   /// first View shows it: the time to write the identity file and to tell the transport. Not called when cluster_id is
   /// given.

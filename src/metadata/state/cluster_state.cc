@@ -135,6 +135,9 @@ Status ClusterState::apply(Version index, const Command& command) {
     case Command::kChangeRights:
       WALRUS_TRY(check_resources(draft_, command.change_rights()));
       return put_access(draft_, change_acls(draft_.access(), command.change_rights(), draft_.level()));
+    case Command::kSetClusterSecret:
+      if (draft_.cluster_secret().empty()) draft_.set_cluster_secret(command.set_cluster_secret());
+      return {};
     case Command::kSetQuota:
       return set_quota(draft_, command.set_quota());
     case Command::kChangeBackup:

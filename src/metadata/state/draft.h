@@ -33,6 +33,9 @@ class Draft : public View {
   void set_quotas(std::shared_ptr<const Quotas> quotas) { quotas_ = std::move(quotas); }
   void set_cluster_defaults(TopicConfigsPtr defaults) { cluster_defaults_ = std::move(defaults); }
   void set_budget_since(Version index) { budget_since_ = index; }
+  void set_cluster_secret(std::string secret) {
+    cluster_secret_ = std::make_shared<const std::string>(std::move(secret));
+  }
   void set_producer_snapshots_since(Version index) { producer_snapshots_since_ = index; }
   /// Records that the cost of an entry of the table has changed from `before` to `after` (budget.h).
   void count(Table table, TableUse before, TableUse after) { usage_.replace(table, before, after); }

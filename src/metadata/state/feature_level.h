@@ -23,7 +23,7 @@ class Message;
 namespace walrus::metadata {
 
 /// The highest level that this program supports.
-inline constexpr std::uint32_t kKnownLevel = 15;
+inline constexpr std::uint32_t kKnownLevel = 16;
 
 /// What the levels add. The value of a feature is the first level that has it. View::has() asks for one.
 enum class Feature : std::uint8_t {
@@ -84,6 +84,8 @@ enum class Feature : std::uint8_t {
   kGroupsOnFullDisks = 15,     ///< a new consumer group can read while the disks are full
   kOnlyWriterConsent = 15,     ///< nothing is deleted from a full bucket until an operator allows it
   kUnrelatedTimelines = 15,    ///< the backups of other clusters in the same bucket are recorded
+  kCheckedUploads = 16,        ///< damaged uploads and the scrub of the bucket are recorded (ADR 89)
+  kClusterSecret = 16,         ///< the cluster has a secret that its nodes prove to each other (ADR 90)
 };
 
 constexpr std::uint32_t level_of(Feature feature) { return static_cast<std::uint32_t>(feature); }

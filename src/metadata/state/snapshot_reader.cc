@@ -92,6 +92,7 @@ Status read_snapshot(std::string_view bytes, Draft& to) {
   to.set_level(std::max(1U, from.level()));
   to.set_budget_since(from.budget_since());
   to.set_producer_snapshots_since(from.producer_snapshots_since());
+  to.set_cluster_secret(from.cluster_secret());
   to.set_version(from.version());
   to.set_cluster_id(uuid_from_bytes(from.cluster_id()));
   WALRUS_TRY(restore_nodes(to, from));

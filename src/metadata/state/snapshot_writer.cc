@@ -156,6 +156,7 @@ raft::SnapshotSteps write_snapshot(std::shared_ptr<const Draft> state) {
     to.set_level(from.level());
     to.set_budget_since(from.budget_since());
     to.set_producer_snapshots_since(from.producer_snapshots_since());
+    to.set_cluster_secret(std::string(from.cluster_secret()));
   }));
   tables.push_back(
       in_parts(View::kStripes, [&from](std::size_t i, Snapshot& to) { write_consumer_groups(from.stripe(i), to); }));

@@ -213,6 +213,8 @@ class View {
   const std::map<PartitionId, DeletedPartition>& deleted_partitions() const { return *deleted_; }
   /// Null while everybody may do everything.
   const std::shared_ptr<const Access>& access() const { return access_; }
+  /// What nodes prove to each other; empty until the cluster has one. Never show it but to an administrator.
+  std::string_view cluster_secret() const { return cluster_secret_ ? *cluster_secret_ : std::string_view(); }
   /// The cluster-wide defaults of topic configs; null while there are none.
   const TopicConfigsPtr& cluster_defaults() const { return cluster_defaults_; }
   /// Null while none of Kafka's quotas is set.
@@ -295,6 +297,7 @@ class View {
   std::shared_ptr<const Access> access_;
   std::shared_ptr<const Quotas> quotas_;
   TopicConfigsPtr cluster_defaults_;
+  std::shared_ptr<const std::string> cluster_secret_;
   std::shared_ptr<const Transactions> transactions_;             // null before the first transaction
   std::array<std::shared_ptr<const Stripe>, kStripes> stripes_;  // by the name of a partition, producer or group
   std::array<std::shared_ptr<const Ids>, kStripes> ids_;         // partitions and producers by id

@@ -1,10 +1,11 @@
 // The internal port of a node: accepts connections, reads each caller's hello, accepts or refuses it, and hands the
 // connection to the transport of its channel, on that transport's loop.
 //
-// It refuses, with a reason: a member of another cluster, a caller that wants to reach another node, a caller with our
-// own node id, a disk that the metadata does not know under this node id, and a second live process of one node id
-// (another boot id while connections of the first are alive: a copied data directory). A restarted process looks like
-// that for a moment; it is told to try again until the old connections are gone, at most kPeerConflictLimit.
+// It refuses, with a reason: a caller that lacks a required proof (peer_admission.h), a member of another cluster, a
+// caller that wants to reach another node, a caller with our own node id, a disk that the metadata does not know under
+// this node id, and a second live process of one node id (another boot id while connections of the first are alive: a
+// copied data directory). A restarted process looks like that for a moment; it is told to try again until the old
+// connections are gone, at most kPeerConflictLimit.
 //
 // Node loop thread only. The transports outlive the acceptor, and the callbacks that it posts to them.
 #pragma once
@@ -17,6 +18,7 @@
 
 #include "io/asio_loop.h"
 #include "io/log_rate_limiter.h"
+#include "net/peer/peer_handshake.h"
 #include "net/peer/peer_identity.h"
 #include "net/peer/peer_transport.h"
 #include "net/tcp_acceptor.h"
@@ -52,6 +54,7 @@ struct PeerAcceptorOptions {
   std::function<void(const std::string& address)> on_foreign_call;
   /// Null: without TLS. It outlives the acceptor. A caller without a valid certificate learns and changes nothing.
   const TlsPort* tls = nullptr;
+  std::shared_ptr<const PeerAdmission> admission = std::make_shared<PeerAdmission>();
   io::Duration hello_timeout = limits::kPeerConnectTimeout;
   io::Duration conflict_limit = limits::kPeerConflictLimit;
 };
@@ -71,9 +74,8 @@ class PeerAcceptor {
   std::uint16_t port() const { return acceptor_->port(); }
 
  private:
-  class Handshake;
-
   void greet(AcceptedSocket accepted);
+  void respond(PeerHandshake& handshake, const PeerHandshake::Caller& caller);
   Status judge(const PeerIntroduction& introduction);
   void welcome(AcceptedSocket socket, PeerIntroduction introduction);
   PeerTransport& transport_of(std::uint32_t channel);
@@ -85,7 +87,7 @@ class PeerAcceptor {
   std::vector<PeerTransport*> shards_;
   PeerAcceptorOptions options_;
   std::shared_ptr<LiveProcesses> live_;
-  std::set<std::shared_ptr<Handshake>> handshakes_;
+  std::set<std::shared_ptr<PeerHandshake>> handshakes_;
   io::LogRateLimiter warnings_;
 };
 

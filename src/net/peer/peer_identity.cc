@@ -11,6 +11,9 @@ namespace walrus::net {
 namespace {
 
 constexpr std::string_view kWaitsToJoin = "is not part of a cluster yet";
+constexpr std::string_view kTokenAdvice =
+    "`walrus-cli node token` prints the join token of a running cluster, for WALRUS_JOIN_TOKEN or --join-token-file. "
+    "The first nodes of a new cluster need the same token, which you choose";
 
 /// The id as a hello carries it, and back.
 Uuid disguised(const Uuid& cluster_id, std::string_view test_copy) {
@@ -104,6 +107,28 @@ Status check_introduction(const PeerIdentity& self, const PeerIntroduction& intr
                             caller.disk_id == self.disk_id ? "; was its data directory copied?" : ""));
   }
   return {};
+}
+
+Status check_proof(const AdmissionRules& rules, const PeerIntroduction& introduction) {
+  const PeerIdentity& caller = introduction.identity;
+  if (introduction.is_proven) return {};
+  if (introduction.guest() && rules.requires_proof) {
+    return fail(
+        ErrorCode::kIdentityRefused,
+        fmt::format("this cluster admits only nodes with its join token, and node {} has none or another one. {}",
+                    caller.node_id, kTokenAdvice));
+  }
+  if (rules.admits_without_proof(caller.node_id, caller.disk_id)) return {};
+  return fail(ErrorCode::kNotAllowed,
+              fmt::format("node {} has not proved the cluster's secret, and needs the join token. {}", caller.node_id,
+                          kTokenAdvice));
+}
+
+Status check_proof_of_reply(const AdmissionRules& rules, const peer::HelloReply& reply, bool is_proven) {
+  if (is_proven || rules.admits_without_proof(NodeId(reply.node_id()), uuid_of_field(reply.disk_id()))) return {};
+  return fail(ErrorCode::kNotAllowed,
+              fmt::format("node {} has neither this node's join token nor its cluster's secret. {}", reply.node_id(),
+                          kTokenAdvice));
 }
 
 peer::HelloReply make_hello_reply(const PeerIdentity& self, const Status& verdict) {

@@ -7,6 +7,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "net/peer/peer_admission.h"
 #include "peer.pb.h"
 
 namespace walrus::net {
@@ -29,6 +30,7 @@ struct PeerIntroduction {
   PeerIdentity identity;
   NodeId expected_node;  ///< the node that the caller wants to reach; 0 for a guest
   std::uint32_t channel = 0;
+  bool is_proven = false;  ///< it has proved a secret, or has a certificate of the nodes' CA
 
   /// A node that is not part of a cluster yet: it may only ask to join.
   bool guest() const { return identity.cluster_id.is_nil(); }
@@ -45,6 +47,12 @@ Result<PeerIntroduction> read_hello(const peer::Hello& hello);
 /// The called node's check of a hello. kIdentityRefused: the caller's own identity is at fault. kConflict: the caller
 /// has reached another node than it wanted. kUnavailable: try again later.
 Status check_introduction(const PeerIdentity& self, const PeerIntroduction& introduction);
+
+/// For a caller that has to prove a secret and has not: kIdentityRefused if it is a guest, and otherwise kNotAllowed,
+/// since the called node may be the one that lacks the secret.
+Status check_proof(const AdmissionRules& rules, const PeerIntroduction& introduction);
+/// The same check of the called node.
+Status check_proof_of_reply(const AdmissionRules& rules, const peer::HelloReply& reply, bool is_proven);
 
 peer::HelloReply make_hello_reply(const PeerIdentity& self, const Status& verdict);
 

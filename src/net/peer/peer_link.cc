@@ -181,7 +181,7 @@ void PeerLink::connect_to(const Endpoints& endpoints, bool with_tls) {
                         self->connecting_ = std::make_shared<Socket>(std::move(*socket));
                         self->connecting_->start();
                         if (with_tls) return self->agree_on_tls(endpoints);
-                        self->say_hello();
+                        self->say_hello(false);
                       });
 }
 
@@ -192,7 +192,7 @@ void PeerLink::agree_on_tls(const Endpoints& endpoints) {
       [weak = weak_from_this(), attempt = attempt_, socket = connecting_, endpoints](const Status& agreed) {
         const auto self = weak.lock();
         if (!self || self->attempt_ != attempt || self->state_ != State::kConnecting) return;
-        if (agreed) return self->say_hello();
+        if (agreed) return self->say_hello(true);
         const bool untrusted = agreed.error().code == ErrorCode::kNotAllowed;
         if (!untrusted && self->context_.tls->takes_plain()) return self->connect_to(endpoints, false);
         const Error why{ErrorCode::kUnavailable, agreed.error().detail};
@@ -203,7 +203,8 @@ void PeerLink::agree_on_tls(const Endpoints& endpoints) {
       });
 }
 
-void PeerLink::say_hello() {
+void PeerLink::say_hello(bool has_certificate) {
+  has_certificate_ = has_certificate;
   state_ = State::kHello;
   connection_ =
       std::make_shared<PeerConnection>(context_.loop, std::exchange(connecting_, nullptr), context_.connection);
@@ -218,14 +219,27 @@ void PeerLink::say_hello() {
                             if (why.code == ErrorCode::kCorrupt) self->context_.on_corrupt_frame(self->node_);
                             self->give_up(why);
                           }});
-  std::ignore = connection_->send(PeerFrameKind::kOneWay, 0,
-                                  io::make_message(peer::HELLO, make_hello(context_.self, node_, context_.channel)));
+  peer::Hello hello = make_hello(context_.self, node_, context_.channel);
+  if (!context_.admission->rules()->secrets.empty()) hello.set_nonce(new_nonce());
+  io::Message message = io::make_message(peer::HELLO, hello);
+  transcript_ = {.hello = message.header};
+  std::ignore = connection_->send(PeerFrameKind::kOneWay, 0, std::move(message));
+}
+
+void PeerLink::on_challenge(const io::Message& message) {
+  const auto challenge = io::parse_header<peer::Challenge>(message, peer::CHALLENGE);
+  if (!challenge || !transcript_.challenge.empty()) return give_up({ErrorCode::kUnavailable, "a wrong challenge"});
+  transcript_.challenge = challenge->nonce();
+  std::ignore = connection_->send(
+      PeerFrameKind::kOneWay, 0, io::make_message(peer::PROOF, transcript_.caller_proof(*context_.admission->rules())));
 }
 
 void PeerLink::on_frame(PeerFrameKind kind, std::uint64_t call_id, io::Message message) {
   heard_at_ = context_.loop.turn_time();
   stopped_until_ = {};
-  if (state_ == State::kHello) {
+  if (state_ == State::kHello && message.type == peer::CHALLENGE) {
+    on_challenge(message);
+  } else if (state_ == State::kHello) {
     on_hello_reply(message);
   } else if (kind == PeerFrameKind::kReply) {
     on_reply(call_id, std::move(message));
@@ -241,6 +255,9 @@ void PeerLink::on_hello_reply(const io::Message& message) {
   Status verdict = check_hello_reply(context_.self, node_, *reply);
   if (is_of_other_copy(context_.self, *reply)) return give_up(verdict.error());
   const bool refused_by_them = !verdict && reply->error() != 0;
+  if (const auto rules = context_.admission->rules(); verdict) {
+    verdict = check_proof_of_reply(*rules, *reply, has_certificate_ || transcript_.is_answered(*rules, reply->proof()));
+  }
   if (verdict && node_ != NodeId() && context_.identity_check) {
     verdict = context_.identity_check(node_, uuid_of_field(reply->disk_id()), std::max(1U, reply->metadata_level()));
   }
@@ -259,6 +276,7 @@ void PeerLink::on_hello_reply(const io::Message& message) {
   if (context_.on_refused && !perhaps_later) context_.on_refused(refusal);
   // The calls of a joining node fail with the reason for its refusal. All other calls fail with kUnavailable.
   const bool guest = node_ == NodeId();
+  if (verdict.error().code == ErrorCode::kNotAllowed) return give_up({ErrorCode::kUnavailable, verdict.error().detail});
   give_up(identity && guest && !foreign ? verdict.error() : Error{ErrorCode::kUnavailable, verdict.error().message()});
 }
 

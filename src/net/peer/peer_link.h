@@ -55,6 +55,7 @@ struct PeerLinkContext {
   std::function<void(const PeerRefusal&)> on_refused;
   /// Null: without TLS. If the port also accepts plaintext, a node without TLS is reached in plaintext.
   const TlsPort* tls = nullptr;
+  std::shared_ptr<const PeerAdmission> admission;
   FormerAddresses* former = nullptr;  ///< null: any address may be called
   std::shared_ptr<KnownAddresses> known_addresses;
   std::function<void(NodeId)> on_corrupt_frame;
@@ -100,7 +101,9 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   using Endpoints = NameLookup::Endpoints;
   void connect_to(const Endpoints& endpoints, bool with_tls);
   void agree_on_tls(const Endpoints& endpoints);
-  void say_hello();
+  /// `has_certificate`: the other node has shown one of the nodes' CA.
+  void say_hello(bool has_certificate);
+  void on_challenge(const io::Message& message);
   void on_frame(protocol::PeerFrameKind kind, std::uint64_t call_id, io::Message message);
   void on_hello_reply(const io::Message& message);
   void on_ready();
@@ -121,6 +124,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::shared_ptr<Socket> connecting_;  // connected, but the hello is not sent yet
   PeerLookup lookup_;
   std::shared_ptr<PeerConnection> connection_;
+  ProofTranscript transcript_;
+  bool has_certificate_ = false;
   io::Timer connect_timer_;
   io::TimePoint retry_at_{};
   io::Duration pause_{};

@@ -51,6 +51,7 @@ PeerTransport::PeerTransport(io::AsioLoop& loop, PeerIdentity self, PeerTranspor
                .identity_check = std::move(options.identity_check),
                .on_refused = std::move(options.on_refused),
                .tls = options.tls,
+               .admission = std::move(options.admission),
                .former = options.former,
                .known_addresses = std::move(options.known_addresses),
                .on_corrupt_frame = std::move(options.on_corrupt_frame)} {}
@@ -222,6 +223,12 @@ void PeerTransport::adopt(AcceptedSocket socket, PeerIntroduction introduction,
 void PeerTransport::on_message(const std::shared_ptr<Inbound>& inbound, PeerFrameKind kind, std::uint64_t call_id,
                                io::Message message) {
   if (kind == PeerFrameKind::kReply) return;  // nothing is asked on a connection that another node opened
+  if (PeerIntroduction& caller = inbound->introduction; !caller.is_proven && context_.admission->requires_proof()) {
+    // The connection may be older than the cluster's first user. Only members keep theirs.
+    caller.is_proven =
+        !caller.guest() && context_.admission->rules()->is_member(caller.identity.node_id, caller.identity.disk_id);
+    if (!caller.is_proven) return inbound->connection->abort("the node has not proved the cluster's secret");
+  }
   io::Reply reply;
   if (kind == PeerFrameKind::kCall) {
     reply = [weak = std::weak_ptr(inbound->connection), call_id, type = message.type](Result<io::Message> result) {

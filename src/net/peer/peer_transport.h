@@ -37,6 +37,7 @@ struct PeerTransportOptions {
   std::function<void(const PeerRefusal&)> on_refused;
   const TlsPort* tls = nullptr;       ///< as PeerLinkContext; outlives the transport
   FormerAddresses* former = nullptr;  ///< the same
+  std::shared_ptr<const PeerAdmission> admission = std::make_shared<PeerAdmission>();
   std::shared_ptr<KnownAddresses> known_addresses = std::make_shared<KnownAddresses>();
   /// A frame of this node had a wrong checksum or length, which ends its connection.
   std::function<void(NodeId)> on_corrupt_frame = [](NodeId) {};

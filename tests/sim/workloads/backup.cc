@@ -42,6 +42,7 @@ class BackupWorkload : public Workload {
   }
   std::string check() override {
     if (std::string wrong = await_sweep(cluster_); !wrong.empty()) return wrong;
+    if (std::string wrong = check_repair(); !wrong.empty()) return wrong;
     if (timeline_ != 0 && cluster_.newest_view()->backup().state.timeline() != timeline_)
       return "S6: the cluster has left its timeline";
     save_newest_checkpoint();
@@ -69,6 +70,36 @@ class BackupWorkload : public Workload {
   void check_bucket() {
     const backup::CheckReport report = check_kept_checkpoints(cluster_, *run_.invariants.newest_view());
     if (wrong_.empty() && !report.faults.empty()) wrong_ = report.faults.front();
+  }
+
+  /// Flips a bit in an object of a segment that stays on the nodes. The scrub must write the object again.
+  std::string check_repair() {
+    const metadata::ViewPtr view = cluster_.newest_view();
+    if (!view->has(metadata::Feature::kCheckedUploads) || cluster_.world().random().chance(0.7)) return {};
+    const auto is_settled = [&](const metadata::SegmentInfo& segment) {
+      return segment.fully_uploaded() && !segment.remote() && segment.hash != 0 && !segment.upload->has_shared() &&
+             segment.upload->timeline() == view->backup().state.timeline();
+    };
+    for (const metadata::PartitionPtr& partition : backup::all_partitions(*view)) {
+      const metadata::TopicInfo& topic = *partition->topic;
+      const auto segment = std::ranges::find_if(partition->segments, is_settled);
+      if (segment == partition->segments.end() || topic.effective.remote_storage || topic.options.compacted) continue;
+      backup::DataName name = backup::DataName::index_of(*segment->upload);
+      name.number = 1;
+      const auto object = bucket_.objects.find(name.key());
+      if (object == bucket_.objects.end()) continue;
+      const std::string whole(object->second.view());
+      std::string damaged = whole;
+      damaged.back() ^= 1;
+      object->second = SharedBytes(damaged);
+      return run_.until_none(
+          [&]() -> std::string {
+            const auto now = bucket_.objects.find(name.key());  // retention may have removed it
+            return now == bucket_.objects.end() || now->second.view() == whole ? "" : "S1: no repair of " + name.key();
+          },
+          120s);
+    }
+    return {};
   }
 
   void save_newest_checkpoint() {

@@ -4,16 +4,20 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace walrus::server {
 namespace {
 
-using ::testing::ElementsAre;
 using ::testing::HasSubstr;
-using ::testing::IsEmpty;
 
-TEST(MisspeltVariables, AreToldWithTheNameThatWasMeant) {
+std::string refusal_of(const std::vector<std::string>& names) {
+  const Status checked = check_variables(names);
+  return checked ? "" : checked.error().detail;
+}
+
+TEST(UnknownVariables, AreRefusedWithTheNameThatWasMeant) {
   const std::vector<std::pair<std::string, std::string>> names = {
       {"WALRUS_CLIENT_PROT", "WALRUS_CLIENT_PORT"},
       {"WALRUS_CLIENTPORT", "WALRUS_CLIENT_PORT"},
@@ -22,59 +26,42 @@ TEST(MisspeltVariables, AreToldWithTheNameThatWasMeant) {
       {"WALRUS_MAX_SEGMENT_ENTRY", "WALRUS_MAX_SEGMENT_ENTRIES"},
       {"WALRUS_CONFG", "WALRUS_CONFIG"},
       {"WALRUS_DATADIR", "WALRUS_DATA_DIR"},
-      {"WALRUS_MONITOR_CHEK_MS", "WALRUS_MONITOR_CHECK_MS"}};
+      {"WALRUS_MONITOR_CHEK_MS", "WALRUS_MONITOR_CHECK_MS"},
+      {"WALRUS_ADMIN_USR", "WALRUS_ADMIN_USER"},
+      {"WALRUS_REQUIRE_LOGINS", "WALRUS_REQUIRE_LOGIN"},
+      {"WALRUS_CONFIG_FILE", "WALRUS_CONFIG"},
+      {"WALRUS_TLS_CERT_FILE", "WALRUS_TLS_CERT"},
+      {"WALRUS_BUCKET_URL", "WALRUS_BUCKET"},
+      {"WALRUS_JOINS", "WALRUS_JOIN"},
+      {"WALRUS_TEST_COPI", "WALRUS_TEST_COPY"}};
   for (const auto& [written, meant] : names) {
-    EXPECT_THAT(misspelt_variables({written}), ElementsAre(HasSubstr("did you mean " + meant + "?"))) << written;
+    EXPECT_THAT(refusal_of({written}), HasSubstr(written + ": no such variable; did you mean " + meant + "?"));
   }
 }
 
-TEST(MisspeltVariables, StopANodeThatWouldBeLessSecure) {
-  for (const char* name : {"WALRUS_ADMIN_USR", "WALRUS_REQUIRE_LOGINS", "walrus_tls_cert"}) {
-    EXPECT_FALSE(check_misspelt_protection({name})) << name;
-  }
-  EXPECT_TRUE(
-      check_misspelt_protection({"WALRUS_ADMIN_USR", "WALRUS_ADMIN_USER", "WALRUS_CLIENT_PROT", "WALRUS_USER"}));
+TEST(UnknownVariables, AreAllNamedEvenIfTheyResembleNothing) {
+  const std::string refusal = refusal_of({"WALRUS_ADMIN_PASSWORD", "PATH", "WALRUS_RPC_TIMEOUT_MS", "WALRUS_"});
+  EXPECT_THAT(refusal, HasSubstr("WALRUS_ADMIN_PASSWORD: no such variable; the first administrator is"));
+  EXPECT_THAT(refusal, HasSubstr("WALRUS_RPC_TIMEOUT_MS: no such variable"));
+  EXPECT_THAT(refusal, HasSubstr("WALRUS_: no such variable"));
 }
 
-TEST(MisspeltVariables, AreNoneOfThoseThatAreRightOrBelongToOthers) {
-  std::vector<std::string> names = {"WALRUS_CONFIG", "PATH", "CLIENT_PORT", "RUST_LOG"};
+TEST(UnknownVariables, AreNoneOfThoseThatAreRightOrBelongToOtherPrograms) {
+  std::vector<std::string> names = {"WALRUS_CONFIG", "WALRUS_JOIN_TOKEN", "PATH", "CLIENT_PORT", "RUST_LOG"};
   for (const Setting& setting : settings()) names.push_back(setting.variable);
-  for (const char* name : {"MAX_SEGMENT_BYTES",
-                           "RETENTION_GENERATIONS",
-                           "RPC_TIMEOUT_MS",
-                           "INSTANCE_KEY",
-                           "QUIET",
-                           "BACKEND",
-                           "DURATION",
-                           "THREADS",
-                           "BATCH_SIZE",
-                           "CSV",
-                           "READ_DURATION",
-                           "WRITE_DURATION",
-                           "ADDR",
-                           "BUILD_DIR",
-                           "CLI",
-                           "COMPILER_LAUNCHER",
-                           "JOBS",
-                           "NO_DEPS",
-                           "PROGRAM",
-                           "RUN_CLIENT_PORT",
-                           "RUN_DATA",
-                           "RUN_RAFT_PORT",
-                           "TEST_JOBS",
-                           "TEST_KEEP",
-                           "TEST_SEED",
-                           "TEST_SHARDS",
-                           "PORT",
-                           "SERVICE_HOST",
-                           "SERVICE_PORT",
-                           "PORT_6000_TCP_ADDR",
-                           "CLIENT_SERVICE_PORT",
-                           "CLIENT_PORT_9091_TCP",
-                           "CLIENT_PORT_9091_TCP_PORT"}) {
+  for (const char* name : {"ADDR", "USER", "PASSWORD", "BUILD_DIR", "CLI", "JOBS", "NO_DEPS", "RUN_CLIENT_PORT",
+                           "RUN_DATA", "TEST_JOBS", "TEST_KEEP", "TEST_SEED", "TEST_SHARDS"}) {
     names.push_back("WALRUS_" + std::string(name));
   }
-  EXPECT_THAT(misspelt_variables(names), IsEmpty());
+  EXPECT_EQ(refusal_of(names), "");
+}
+
+TEST(UnknownVariables, AreServiceLinksOnlyBesideTheHostOfTheirService) {
+  EXPECT_EQ(refusal_of({"WALRUS_PORT", "WALRUS_SERVICE_HOST", "WALRUS_SERVICE_PORT", "WALRUS_SERVICE_PORT_KAFKA",
+                        "WALRUS_PORT_6000_TCP_ADDR", "WALRUS_UI_SERVICE_HOST", "WALRUS_UI_PORT_9091_TCP"}),
+            "");
+  EXPECT_THAT(refusal_of({"WALRUS_PORT"}), HasSubstr("no such variable"));
+  EXPECT_THAT(refusal_of({"WALRUS_SERVICE_HOST", "WALRUS_HTTP_PORT"}), HasSubstr("WALRUS_HTTP_PORT"));
 }
 
 }  // namespace

@@ -45,6 +45,11 @@ bool all_nodes_name(const View& view, const std::string& location) {
   return all_up_nodes(view, [&](NodeId node) { return bucket_of_node(view, node).location() == location; });
 }
 
+NodeId lowest_node_up(const View& view) {
+  const auto first = std::ranges::find_if(view.nodes(), [&](const auto& node) { return view.is_up(node.first); });
+  return first != view.nodes().end() ? first->first : NodeId();
+}
+
 bool has_bucket(const View& view) { return !all_nodes_name(view, ""); }
 
 std::string bucket_error(const View& view) {

@@ -29,6 +29,8 @@ bool reaches_bucket(const View& view, NodeId node);
 bool bucket_is_usable(const View& view);
 /// All nodes that are up have this --bucket.
 bool all_nodes_name(const View& view, const std::string& location);
+/// The node that does the cluster's work with the bucket; none if no node is up.
+NodeId lowest_node_up(const View& view);
 /// Some node that is up has a --bucket.
 bool has_bucket(const View& view);
 /// What hinders the backup, for people; empty when nothing does.

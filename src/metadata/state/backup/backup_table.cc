@@ -9,6 +9,7 @@
 
 #include "base/limits.h"
 #include "metadata/state/backup/backup_claims.h"
+#include "metadata/state/backup/lost_records.h"
 
 namespace walrus::metadata {
 namespace {
@@ -125,6 +126,12 @@ Status record_upload(Draft& draft, Version index, const Upload& upload, bool con
   if (old.remote() && !segment.fully_uploaded()) return fail(ErrorCode::kConflict, "the bucket has the only copy");
   if (old.remote() && !confirmed) return stage_copy(draft, *segment.upload);
   if (old.lost() && !segment.lost()) --draft.lost_segments_for_writing();
+  if (upload.objects() == 0 && draft.has(Feature::kCheckedUploads)) {
+    Backup& backup = draft.backup_for_writing();
+    drop_checkpoint(backup);  // it may have the damaged upload
+    backup.state.set_upload_given_up(index);
+    backup.state.set_last_requested(index);
+  }
   draft.put_partition(std::move(partition));
   return {};
 }
@@ -141,6 +148,7 @@ Status evict_segments(Draft& draft, Version index, const ChangeBackup::Evict& co
     }
     const auto& upload = partition->segments[*position].upload;
     if (draft.has(Feature::kBucketClaims) && upload && upload->recorded() > draft.backup().state.confirmed()) continue;
+    if (command.read_back() != 0 && upload && upload->recorded() > command.read_back()) continue;
     partition->segments.evict(*position);
   }
   partition->last_eviction = index;
@@ -198,7 +206,8 @@ Status end_checkpoint(Draft& draft, const ChangeBackup::EndCheckpoint& command) 
   Backup& backup = draft.backup_for_writing();
   drop_checkpoint(backup);
   if (command.recovery_point_ms() == 0) return {};
-  backup.state.set_recovery_point_ms(command.recovery_point_ms());
+  // Deletions may still rely on a checkpoint that needs lost records: it has all that the nodes have.
+  if (all_lost_records(draft).empty()) backup.state.set_recovery_point_ms(command.recovery_point_ms());
   if (draft.has(Feature::kBucketClaims)) backup.state.set_last_complete(command.checkpoint());
   return {};
 }
@@ -322,6 +331,16 @@ Status change_backup(Draft& draft, Version index, const ChangeBackup& command) {
       return {};
     case ChangeBackup::kOnlyWriter:
       draft.backup_for_writing().state.set_only_writer(index);
+      return {};
+    case ChangeBackup::kLost:
+      return add_lost_records(draft, index, command.lost());
+    case ChangeBackup::kFound:
+      return narrow_lost_records(draft, index, command.found());
+    case ChangeBackup::kScrub:
+      *draft.backup_for_writing().state.mutable_scrub() = command.scrub();
+      return {};
+    case ChangeBackup::kRequestScrub:
+      draft.backup_for_writing().state.set_scrub_requested(index);
       return {};
     case ChangeBackup::kUnrivalled:
       draft.backup_for_writing().state.set_unrivalled(

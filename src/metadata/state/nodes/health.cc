@@ -5,6 +5,7 @@
 #include <ranges>
 
 #include "metadata.pb.h"
+#include "metadata/state/backup/lost_records.h"
 #include "metadata/state/nodes/full_disks.h"
 #include "metadata/state/partitions/sealing.h"
 
@@ -146,6 +147,11 @@ void PartitionHealth::add(const View& view, const PartitionInfo& partition, cons
   }
   if (lacks_replicas) ++under_replicated;
   if (unreadable != nullptr) add_read_problem(view, partition, *unreadable, problems);
+  if (lost_records_of(view, partition) != nullptr) {
+    problems.add(ProblemKind::kUnreadable, partition.name,
+                 "objects of the bucket are missing or damaged, and no node has their records",
+                 "Put the objects back, or give the records up: `walrus-cli bucket checkpoint` names their offsets.");
+  }
   groups_behind += count_groups_behind(view, partition);
 }
 

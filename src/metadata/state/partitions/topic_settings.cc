@@ -192,7 +192,7 @@ EffectiveConfigs parse_configs(const TopicInfo& topic) {
     to.max_decompressed_bytes = static_cast<std::size_t>(*bytes);
   }
 
-  to.remote_storage = set.text("remote.storage.enable") != "false";
+  to.remote_storage = asks_for_tiering(configs);
   to.remote_copy_disabled = set.text("remote.log.copy.disable") == "true";
   to.local_retention_ms = set.number("local.retention.ms", 0);
   to.local_retention_bytes = set.number("local.retention.bytes", 0);
@@ -214,6 +214,13 @@ EffectiveConfigs parse_configs(const TopicInfo& topic) {
   }
   to.takes_dead_letters = set.text(kTakesDeadLettersConfig) != "false";
   return to;
+}
+
+bool asks_for_tiering(const TopicConfigs& configs) {
+  const ConfigValues set{configs};
+  if (const std::string_view chosen = set.text("remote.storage.enable"); !chosen.empty()) return chosen == "true";
+  return set.number("local.retention.ms", 0) || set.number("local.retention.bytes", 0) ||
+         set.text("remote.log.copy.disable") == "true";
 }
 
 }  // namespace walrus::metadata

@@ -37,6 +37,9 @@ TopicConfigs configs_of_options(const TopicOptions& options);
 /// 0 becomes 1, the lowest limit.
 std::uint64_t limit_in(std::string_view value);
 
+/// `remote.storage.enable` is true, or is not set while another config of tiering is.
+bool asks_for_tiering(const TopicConfigs& configs);
+
 /// Computed from the topic's options, and its own and inherited configs. It never fails, because earlier versions
 /// stored any text as a value.
 EffectiveConfigs parse_configs(const TopicInfo& topic);

@@ -53,7 +53,7 @@ struct EffectiveConfigs {
   std::optional<std::int64_t> timestamp_before_ms = {};
   std::size_t max_decompressed_bytes = limits::kMaxRecordBytes;
   // Configs of eviction.
-  bool remote_storage = true;
+  bool remote_storage = false;        ///< asks_for_tiering(); otherwise evicted segments come back
   bool remote_copy_disabled = false;  ///< no more segments are evicted, and none comes back
   std::optional<std::int64_t> local_retention_ms = {};
   std::optional<std::int64_t> local_retention_bytes = {};
