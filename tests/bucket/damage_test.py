@@ -70,7 +70,7 @@ class DamageTest(DirectoryCase):
         slowly(lambda: path.read_bytes() == whole, "the repair")
 
     def test_the_scrub_finds_a_flipped_bit_on_request_and_by_itself(self):
-        nodes = self.start_cluster(3, "--bucket", self.bucket, *OFTEN)
+        nodes = self.start_cluster(3, "--bucket", self.bucket)
         self.fill(nodes[1], "t")
         path = self.objects(1)[0]
         whole = path.read_bytes()
