@@ -46,8 +46,9 @@ std::optional<ListedAcls> acls_concerning(client::Connection& connection, std::s
   std::optional<ListedAcls> acls = parse_listed_acls(ask(connection, "RIGHTS").value_or(""));
   if (!acls) return acls;
   std::erase_if(*acls, [&](const ListedAcl& acl) {
-    return acl.user != "*" && acl.user != typed && lower_case(acl.user) != lower_case(user) &&
-           !metadata::has_common_name(acl.user, user) && !metadata::has_common_name(user, acl.user);
+    const bool is_of_anybody = acl.user == "*" || (user == "*" && acl.user == "ANONYMOUS");
+    return !is_of_anybody && acl.user != typed && lower_case(acl.user) != lower_case(user) &&
+           !metadata::has_name(acl.user, user) && !metadata::has_name(user, acl.user);
   });
   std::ranges::sort(*acls);
   return acls;

@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "base/refusal_log.h"
+#include "metadata/state/access/provider_prefix.h"
+#include "metadata/state/access/subject.h"
 #include "metadata/state/access/unknown_groups.h"
 
 namespace walrus::access {
@@ -34,6 +36,13 @@ std::string note_on_groups(const metadata::AccessPtr& access, const Caller& call
   return ": the token does not list the user's groups, so the DENY of every group applies; check that "
          "--oidc-groups-claim names a claim in which the provider sends a list (in --oidc-providers-file: "
          "groups-claim)";
+}
+
+/// A hint to append to a refusal. Empty unless a user with a password has the short name of the client's certificate.
+std::string note_on_certificate(const metadata::AccessPtr& access, const Caller& caller) {
+  if (!access || caller.subject.empty() || !access->users.contains(caller.short_name)) return "";
+  return fmt::format(": what ACLs allow {} is for the user with that name and a password, so name the whole subject",
+                     caller.short_name);
 }
 
 }  // namespace
@@ -85,7 +94,8 @@ Authorizer::Authorizer(metadata::MetadataClient& metadata, const AtStart& start,
       clock_(clock),
       nobody_(start.awaits_user ? std::make_shared<const metadata::Access>() : nullptr),
       requires_login_(start.requires_login),
-      was_damaged_(start.is_damaged) {
+      was_damaged_(start.is_damaged),
+      other_logins_(start.other_logins) {
   use(start.stored ? start.stored : nobody_);
   follow(*metadata.view());
   changes_ = metadata.subscribe([this](const metadata::ViewPtr&, const metadata::ViewPtr& now) { follow(*now); });
@@ -110,6 +120,23 @@ Status Authorizer::check_current() const {
   if (!in_cluster_) return fail(ErrorCode::kRaftNotInitialized);
   if (nobody_ && access_ == nobody_) return fail(ErrorCode::kUnavailable, "the cluster's first user is being made");
   return {};
+}
+
+bool Authorizer::may_name_other_login(std::string_view name) const {
+  const OtherLogins& logins = other_logins_;
+  if (logins.certificates) return true;
+  if (name.starts_with(metadata::kGroupPrefix) || !metadata::provider_prefix_in(name).empty()) {
+    return logins.default_provider || logins.named_providers;
+  }
+  return logins.default_provider && name.starts_with(logins.token_prefix);
+}
+
+void Authorizer::log_in_certificate(Caller& caller, const std::string& subject) const {
+  caller.user = subject;
+  caller.subject = subject;
+  caller.short_name = metadata::short_name_of(subject);
+  const std::string& of_tokens = other_logins_.token_prefix;
+  if (!of_tokens.empty() && caller.short_name.starts_with(of_tokens)) caller.short_name.clear();
 }
 
 bool Authorizer::has_password(const Caller& caller) const {
@@ -150,6 +177,7 @@ Status Authorizer::check_token_user(const TokenUser& user) const {
 
 bool Authorizer::lacks_login(const Caller& caller) const {
   if (caller.token) return !access_ || has_expired(*caller.token) || names_local_user(*caller.token);
+  if (!caller.subject.empty()) return access_ && access_->users.contains(caller.user);
   return caller.by_password() ? !has_password(caller) : (requires_login_ || caller.needs_login) && !caller.logged_in();
 }
 
@@ -193,13 +221,18 @@ Status Authorizer::why_refused(const Caller& caller, std::string_view what) cons
                 fmt::format("the token of user {} {}", caller.user,
                             has_expired(*caller.token) ? "has expired: log in again" : "names a local user now"));
   }
+  if (!caller.subject.empty() && lacks_login(caller)) {
+    return fail(ErrorCode::kNotAllowed,
+                fmt::format("user {} has a password, so no certificate logs in with that name", caller.user));
+  }
   if (lacks_login(caller)) {
     const bool deleted = !access_ || !access_->users.contains(caller.user);
     return fail(
         ErrorCode::kNotAllowed,
         fmt::format("user {} {}", caller.user, deleted ? "was deleted" : "has another password now: log in again"));
   }
-  return fail(ErrorCode::kNotAllowed, fmt::format("user {} has no right to {}", caller.user, what));
+  return fail(ErrorCode::kNotAllowed,
+              fmt::format("user {} has no right to {}{}", caller.user, what, note_on_certificate(access_, caller)));
 }
 
 Status Authorizer::check_writer(Caller& caller) const {

@@ -20,12 +20,21 @@
 
 namespace walrus::access {
 
+/// The logins without a password that a node accepts.
+struct OtherLogins {
+  bool certificates = false;
+  bool default_provider = false;  ///< tokens, whose users begin with `token_prefix`
+  bool named_providers = false;
+  std::string token_prefix = {};
+};
+
 /// What a node knows of users at its start.
 struct AtStart {
   metadata::AccessPtr stored = {};  ///< users and ACLs from the data directory; used until the cluster's arrive
   bool awaits_user = false;         ///< until the cluster has its first user, nobody may do anything here
   bool requires_login = false;      ///< a client without a login may do nothing, regardless of ACLs
   bool is_damaged = false;          ///< the stored users cannot be read, and `stored` allows nothing
+  OtherLogins other_logins = {};
 };
 
 class Authorizer {
@@ -36,6 +45,11 @@ class Authorizer {
   /// Everybody may do everything: nothing has to be checked.
   bool allows_all() const { return allows_all_; }
   bool requires_login() const { return requires_login_; }
+  bool takes_certificates() const { return other_logins_.certificates; }
+  /// Whether an ACL for this name could apply to a certificate or a token that this node accepts.
+  bool may_name_other_login(std::string_view name) const;
+  /// Makes the subject of the client's certificate its user (docs/internals/adr/0092).
+  void log_in_certificate(Caller& caller, const std::string& subject) const;
   /// Null while no users or ACLs are known.
   const metadata::AccessPtr& access() const { return access_; }
   /// Returns a retriable error until this node has loaded the cluster's ACLs.
@@ -60,8 +74,8 @@ class Authorizer {
   bool knows_topic(std::string_view name) const { return metadata_.view()->find_partition(name) != nullptr; }
   /// The client may do nothing before it has logged in, or logged in again.
   bool needs_authentication(const Caller& caller) const;
-  /// Like needs_authentication(), but regardless of ACLs: its password is gone, its token has expired, or the node
-  /// requires a login.
+  /// Like needs_authentication(), but regardless of ACLs: its password is gone, its token has expired, a user with a
+  /// password has its name, or the node requires a login.
   bool lacks_login(const Caller& caller) const;
   /// Whether the user of a valid token may log in. kLoginFailed if it would get the rights of another user.
   Status check_token_user(const TokenUser& user) const;
@@ -90,6 +104,7 @@ class Authorizer {
   const metadata::AccessPtr nobody_;  // allows nothing; used while the first user is awaited
   const bool requires_login_;
   const bool was_damaged_;  // AtStart::is_damaged
+  const OtherLogins other_logins_;
   metadata::AccessPtr access_;
   metadata::QuotasPtr quotas_;
   std::set<std::string, std::less<>> anonymous_hosts_;  // of access_

@@ -60,26 +60,48 @@ std::size_t add_acls(AclChange change, std::span<const metadata::Acl> acls, meta
   return count;
 }
 
+/// What the state machine would say.
+Status check_applies(const metadata::View& view, const metadata::ChangeRights& change) {
+  WALRUS_TRY(metadata::change_acls(view.access(), change, view.level()));
+  return {};
+}
+
+bool removes_last_password(const metadata::View& view, const metadata::SetUser& change) {
+  if (change.forget().empty()) return false;
+  const Result<metadata::AccessPtr> after = metadata::set_user(view.access(), change, /*in_use=*/true);
+  return after && !(*after)->users.contains(change.name());
+}
+
+Result<metadata::Command> plan_user_deletion(const metadata::View& view, const std::string& user) {
+  metadata::Command command;
+  command.mutable_delete_user()->set_name(user);
+  WALRUS_TRY(check_no_lockout(view, command));
+  return command;
+}
+
 }  // namespace
 
 io::Flow<Status> set_user(Call call, metadata::SetUser user) {
   const bool own_password = call.caller && user.name() == call.caller->user &&
                             user.must() == metadata::SetUser::BE_KNOWN && !user.administrator() &&
                             !user.has_bytes_per_second() && user.forget().empty();
-  metadata::Command command;
-  *command.mutable_set_user() = std::move(user);
-  command.mutable_set_user()->set_secret(security::random_bytes(32));
+  user.set_secret(security::random_bytes(32));
+  const bool takes_certificates = call.authorizer != nullptr && call.authorizer->takes_certificates();
+  auto plan = [user = std::move(user), takes_certificates](const metadata::View& view) -> Result<metadata::Command> {
+    // Kafka keeps the ACLs of a user who loses the last password. Here a certificate with that name would get them.
+    if (takes_certificates && removes_last_password(view, user)) return plan_user_deletion(view, user.name());
+    metadata::Command command;
+    *command.mutable_set_user() = user;
+    return command;
+  };
   return change_cluster(std::move(call), own_password ? Action::kChangeOwnPassword : Action::kAlterCluster, {},
-                        fixed_plan(std::move(command)));
+                        std::move(plan));
 }
 
 io::Flow<Status> delete_user(Call call, std::string user) {
   return change_cluster(std::move(call), Action::kAlterCluster, {},
-                        [user = std::move(user)](const metadata::View& view) -> Result<metadata::Command> {
-                          metadata::Command command;
-                          command.mutable_delete_user()->set_name(user_meant_by(view, user));
-                          WALRUS_TRY(check_no_lockout(view, command));
-                          return command;
+                        [user = std::move(user)](const metadata::View& view) {
+                          return plan_user_deletion(view, user_meant_by(view, user));
                         });
 }
 

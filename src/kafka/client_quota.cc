@@ -31,7 +31,7 @@ ClientQuota::Limit& ClientQuota::limit_of(QuotaKind kind) {
     client_id_ = caller_.client_id;
     for (const QuotaKind each : {QuotaKind::kProduce, QuotaKind::kFetch}) {
       Limit& limit = limits_[std::to_underlying(each)];
-      limit.quota = quotas_->for_client(each, user_, caller_.user->subject, client_id_);
+      limit.quota = quotas_->for_client(each, caller_.user->name_in_acls(), caller_.user->subject, client_id_);
       if (!limit.quota) continue;
       const std::hash<std::string> hash;
       limit.key = {.kind = std::to_underlying(each),

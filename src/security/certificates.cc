@@ -199,6 +199,15 @@ std::string subject_name(const X509* certificate) {
   return fmt::format("{}", fmt::join(parts.rbegin(), parts.rend(), ","));
 }
 
+std::string owner_name(const X509* certificate) {
+  std::string subject = subject_name(certificate);
+  if (!common_name(certificate).empty()) return subject;
+  const std::vector<std::string> names = alternative_names(certificate);
+  if (names.empty() || names.front().empty()) return subject;
+  return fmt::format("{}={}{}{}", canonical_address(names.front()) ? "IP" : "DNS", escaped_value(names.front()),
+                     subject.empty() ? "" : ",", subject);
+}
+
 std::chrono::sys_seconds end_of(const X509* certificate) { return time_of(X509_get0_notAfter(certificate)); }
 
 bool Trust::excludes(const X509* certificate) const { return has_key_of(excluded, certificate); }

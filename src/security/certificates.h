@@ -28,6 +28,9 @@ std::string common_name(const x509_st* certificate);
 std::vector<std::string> alternative_names(const x509_st* certificate);
 /// "CN=shop,O=Example": RFC 2253 as Java writes it, which is how Kafka's ACLs name the owner of a certificate.
 std::string subject_name(const x509_st* certificate);
+/// The subject, after the first alternative name if it has no common name: "DNS=shop.example,O=Example". A CA may give
+/// all such certificates the same subject.
+std::string owner_name(const x509_st* certificate);
 std::chrono::sys_seconds end_of(const x509_st* certificate);
 
 /// Whose certificates are accepted.

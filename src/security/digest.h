@@ -1,4 +1,4 @@
-// Digests, as raw bytes. Pure; any thread.
+// Digests, such as those that S3's protocol needs, as raw bytes. Pure; any thread.
 #pragma once
 
 #include <string>

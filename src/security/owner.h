@@ -6,8 +6,9 @@
 namespace walrus::security {
 
 struct Owner {
-  std::string name = {};     ///< its most specific common name; without one, its first alternative name
-  std::string subject = {};  ///< "CN=shop,O=Example"
+  /// "CN=shop,O=Example". Without a common name, its first alternative name comes first: "DNS=shop.example,O=Example".
+  /// A certificate without any name has "SHA256=" and its fingerprint.
+  std::string subject = {};
 };
 
 }  // namespace walrus::security

@@ -322,15 +322,9 @@ void TlsSession::fail_with(std::string why, bool untrusted) {
 Owner TlsSession::other_owner() const {
   const X509* const certificate = SSL_get0_peer_certificate(tls_);
   if (certificate == nullptr) return {};
-  Owner owner{.name = common_name(certificate), .subject = subject_name(certificate)};
-  if (!owner.name.empty()) return owner;
-  std::vector<std::string> names = alternative_names(certificate);
-  if (!names.empty()) owner.name = std::move(names.front());
-  // A nameless client would be ANONYMOUS, whom no DENY can tell from others. A name with '=' is never used.
-  if (owner.subject.empty() && (owner.name.empty() || owner.name.contains('='))) {
-    owner.subject = "SHA256=" + fingerprint_of(certificate);
-  }
-  return owner;
+  std::string subject = owner_name(certificate);
+  // A nameless client would be ANONYMOUS, whom no DENY can tell from others.
+  return {.subject = subject.empty() ? "SHA256=" + fingerprint_of(certificate) : std::move(subject)};
 }
 
 }  // namespace walrus::security

@@ -55,7 +55,11 @@ access::AtStart NodeSecurity::access_at_start(const metadata::View* stored) cons
   return {.stored = stored != nullptr ? stored->access() : std::make_shared<const metadata::Access>(),
           .awaits_user = stored != nullptr && first_user_ && stored->partition_count() == 0,
           .requires_login = config_.require_login,
-          .is_damaged = stored == nullptr};
+          .is_damaged = stored == nullptr,
+          .other_logins = {.certificates = !config_.tls_client_ca.empty(),
+                           .default_provider = !config_.oidc.issuer.empty(),
+                           .named_providers = !config_.oidc_providers.empty(),
+                           .token_prefix = config_.oidc.user_prefix}};
 }
 
 void NodeSecurity::start_providers(io::Disk& disk) {

@@ -212,8 +212,7 @@ bool Connection::take_request(std::string_view text) {
     if (request->verb != Verb::kFetch) session_.responses().leave_untimed(slot);  // it waits without being parked
   }
   if (request->verb == Verb::kProducer && user_.caller()->logged_in()) {
-    // Registering a name fences its previous producer, so names are scoped by user. Clients' names have no spaces.
-    producer_name_ = fmt::format("{} {}", user_.caller()->user, request->name);
+    producer_name_ = user_.caller()->producer_name(request->name);
     request->name = producer_name_;
   }
   if (request->verb == Verb::kQueue) add_user(*user_.caller(), *request);

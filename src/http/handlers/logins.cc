@@ -24,6 +24,13 @@ Json single_sign_on_json(const access::IdentityProvider* provider) {
   return url.error().code == ErrorCode::kUnsupported ? Json() : Json{{"error", url.error().detail}};
 }
 
+/// Null unless the ALLOWs of another name than its user's apply to the client's certificate.
+Json short_name_json(const Exchange& exchange) {
+  const std::string& name = exchange.caller->name_in_acls();
+  const metadata::AccessPtr& access = exchange.authorizer().access();
+  return name == exchange.caller->user || (access && access->users.contains(name)) ? Json() : Json(name);
+}
+
 Response issue_token(Exchange& exchange) {
   const access::Caller& caller = *exchange.caller;
   std::int64_t seconds = std::chrono::seconds(limits::kTokenLife).count();
@@ -46,6 +53,8 @@ Handled get_login(Exchange& exchange) {
   const std::span<const std::string> known = metadata::known_groups(groups);
   co_return json_response(
       {{"user", exchange.caller->user},
+       {"short_name", short_name_json(exchange)},
+       {"address", exchange.caller->address},
        {"groups", std::vector(known.begin(), known.end())},
        {"has_unknown_groups", metadata::has_unknown_groups(groups)},
        {"logged_in", exchange.caller->logged_in()},

@@ -115,6 +115,8 @@ Handled check_access(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const Operation operation, api::parse_operation(word));
   WALRUS_CO_ASSIGN(const metadata::ViewPtr view, co_await described_cluster(exchange));
   access::Caller caller{.address = asked.host, .user = admin::user_meant_by(*view, asked.user)};
+  const bool has_password = view->access() && view->access()->users.contains(caller.user);
+  if (caller.user.contains('=') && !has_password) exchange.authorizer().log_in_certificate(caller, caller.user);
   co_return json_response({{"allowed", exchange.authorizer().may(caller, operation, asked.resource, asked.name)}});
 }
 

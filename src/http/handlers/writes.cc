@@ -248,8 +248,7 @@ Handled register_producer(Exchange& exchange) {
   if (!protocol::valid_topic_name(exchange.name)) {
     co_return fail(ErrorCode::kInvalidArgument, "a producer is named like a topic");
   }
-  // Registering a name fences its previous producer, so names are scoped by user, as in the text protocol.
-  const std::string name = exchange.caller->logged_in() ? exchange.caller->user + ' ' + exchange.name : exchange.name;
+  const std::string name = exchange.caller->producer_name(exchange.name);
   const auto ask = [name](broker::Broker& broker, auto done) { broker.register_producer(name, {}, std::move(done)); };
   WALRUS_CO_ASSIGN(const ProducerStamp stamp,
                    co_await exchange.context.shards.call<Result<ProducerStamp>>(exchange.context.loop, 0, ask));

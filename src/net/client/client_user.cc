@@ -15,8 +15,9 @@ ClientUser::ClientUser(access::AuthContext* auth, ClientSession& session) : auth
 void ClientUser::introduce(const Introduction& introduction) {
   caller_->address = session_.client_address();
   caller_->encrypted = introduction.encrypted;
-  caller_->take_name_of(introduction.owner);
-  if (caller_->logged_in()) apply_user_quota();
+  if (auth_ == nullptr || introduction.owner.subject.empty()) return;
+  auth_->authorizer.log_in_certificate(*caller_, introduction.owner.subject);
+  apply_user_quota();
 }
 
 void ClientUser::on_logged_in() {

@@ -89,7 +89,7 @@ TEST_F(TlsSessions, CarryAnyBytesBothWays) {
   connect(*client("alice"), *server("node", OtherSide::kMustShow), "localhost");
   const Agreed agreed = agree();
   ASSERT_EQ(agreed.client + agreed.server, "");
-  EXPECT_EQ(server_->other_owner().name, "alice");
+  EXPECT_EQ(server_->other_owner().subject, "CN=alice");
   std::mt19937_64 random(test_seed());
   std::string sent(3 << 20, '\0');
   for (char& byte : sent) byte = static_cast<char>(random());

@@ -199,14 +199,14 @@ TEST_F(AuthorizerTest, LetsNoDenyBeAvoidedByATopicThatIsNamedLikeAPartition) {
 TEST_F(AuthorizerTest, KnowsTheOwnerOfACertificateByNameAndBySubject) {
   grant("*", "read topic=*");
   Caller owner{.address = "10.0.0.1"};
-  owner.take_name_of({.name = "app", .subject = "CN=app,O=Shop"});
+  front_.authorizer.log_in_certificate(owner, "CN=app,O=Shop");
   EXPECT_TRUE(front_.authorizer.may(owner, Operation::kRead, Resource::kTopic, "logs"));
   grant("CN=app,O=Shop", "deny=1 read topic=logs");
   EXPECT_FALSE(front_.authorizer.may(owner, Operation::kRead, Resource::kTopic, "logs"));
 
   grant("CN=app,O=Shop", "write topic=logs");
   Caller impostor{.address = "10.0.0.1"};
-  impostor.take_name_of({.name = "CN=app,O=Shop", .subject = R"(CN=CN\=app\,O\=Shop)"});
+  front_.authorizer.log_in_certificate(impostor, R"(CN=CN\=app\,O\=Shop)");
   EXPECT_TRUE(front_.authorizer.may(owner, Operation::kWrite, Resource::kTopic, "logs"));
   EXPECT_FALSE(front_.authorizer.may(impostor, Operation::kWrite, Resource::kTopic, "logs"));
 }

@@ -46,18 +46,20 @@ bool applies_to_groups(const Acl& acl, const Access::Client& client) {
          });
 }
 
-/// Only one common name of a certificate is its user, but a DENY for any of them applies, as does one for the
-/// subject in another spelling.
+/// A DENY for any of a certificate's names applies, as does one for its subject in another spelling.
 bool applies_to_subject(const Acl& acl, std::string_view subject) {
   if (subject.empty()) return false;
-  return same_subject(acl.user, subject) ||
-         (acl.deny && (has_common_name(subject, acl.user) || same_attributes(acl.user, subject)));
+  const std::string_view plain = without_alternative_name(subject);
+  return same_subject(acl.user, subject) || same_subject(acl.user, plain) ||
+         (acl.deny && (has_name(subject, acl.user) || same_attributes(acl.user, plain)));
 }
 
-bool applies_to(const Acl& acl, const Access::Client& client) {
+bool applies_to(const Access& access, const Acl& acl, const Access::Client& client) {
   const bool by_subject = applies_to_subject(acl, client.subject);
   const bool by_group = applies_to_groups(acl, client);
   if (acl.user != kAny && acl.user != client.user && !by_subject && !by_group) return false;
+  // A CA does not know the cluster's users, so no certificate gets the rights of one who has a password.
+  if (!acl.deny && !client.subject.empty() && access.users.contains(acl.user)) return false;
   if (acl.host == kAny || acl.host == client.address) return true;
   return acl.host.contains(':') && canonical_address(acl.host) == client.address;
 }
@@ -67,8 +69,8 @@ struct Verdict {
   bool allowed = false;
   bool denied = false;
 
-  void add(const Acl& acl, const Access::Client& client, Operation operation) {
-    if (!applies_to(acl, client)) return;
+  void add(const Access& access, const Acl& acl, const Access::Client& client, Operation operation) {
+    if (!applies_to(access, acl, client)) return;
     if (acl.deny) denied |= acl.operation == operation || acl.operation == Operation::kAll;
     if (!acl.deny) allowed |= covers(acl.operation, operation);
   }
@@ -88,10 +90,11 @@ std::size_t common_length(std::string_view one, std::string_view other) {
   return static_cast<std::size_t>(std::ranges::mismatch(one, other).in1 - one.begin());
 }
 
-Verdict evaluate_acls(const std::set<Acl>& acls, const Access::Client& client, Operation operation, Resource resource,
+Verdict evaluate_acls(const Access& access, const Access::Client& client, Operation operation, Resource resource,
                       std::string_view name) {
+  const std::set<Acl>& acls = access.acls;
   Verdict verdict;
-  const auto add = [&](const Acl& acl) { verdict.add(acl, client, operation); };
+  const auto add = [&](const Acl& acl) { verdict.add(access, acl, client, operation); };
   for_each_acl(acls, resource, false, name, add);
   for_each_acl(acls, resource, false, kAny, add);
   // Visits the prefixes of `name`, the longest first: each sorts before all names that begin with it.
@@ -119,19 +122,19 @@ Verdict evaluate_acls(const std::set<Acl>& acls, const Access::Client& client, O
 }  // namespace
 
 bool Access::allows(const Client& client, Operation operation, Resource resource, std::string_view name) const {
-  const Verdict verdict = evaluate_acls(acls, client, operation, resource, name);
+  const Verdict verdict = evaluate_acls(*this, client, operation, resource, name);
   if (verdict.allowed || verdict.denied) return !verdict.denied;
   return resource == Resource::kTransactionalId && allows(client, Operation::kAll, Resource::kCluster, kClusterName);
 }
 
 bool Access::denies(const Client& client, Operation operation, Resource resource, std::string_view name) const {
-  return evaluate_acls(acls, client, operation, resource, name).denied;
+  return evaluate_acls(*this, client, operation, resource, name).denied;
 }
 
 bool Access::allows_any(const Client& client, Operation operation, Resource resource) const {
   if (denies(client, operation, resource, resource == Resource::kCluster ? kClusterName : kAny)) return false;
   return std::ranges::any_of(acls, [&](const Acl& acl) {
-    if (acl.resource != resource || acl.deny || !applies_to(acl, client) || !covers(acl.operation, operation)) {
+    if (acl.resource != resource || acl.deny || !applies_to(*this, acl, client) || !covers(acl.operation, operation)) {
       return false;
     }
     // No real name contains '\0', so only a denial by prefix can match the extended name.
@@ -143,7 +146,7 @@ bool Access::allows_all(const Client& client, Operation operation, Resource reso
   Verdict verdict;
   for (const Acl& acl : acls) {
     const bool of_all = acl.name == (acl.prefixed ? std::string_view() : kAny);
-    if (acl.resource == resource && (of_all || acl.deny)) verdict.add(acl, client, operation);
+    if (acl.resource == resource && (of_all || acl.deny)) verdict.add(*this, acl, client, operation);
   }
   return verdict.allowed && !verdict.denied;
 }

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include "metadata/state/access/subject.h"
+
 namespace walrus::metadata {
 
 std::string QuotaEntity::text() const {
@@ -24,7 +26,9 @@ std::optional<Quota> Quotas::for_client(QuotaKind kind, const std::string& user,
                                         const std::string& client_id) const {
   // The user decides first, and then the client id. For each, a name goes before the default, and that before none.
   using Name = std::optional<std::string>;
-  for (const Name& of_user : {Name(user), Name(subject.empty() ? user : subject), Name(""), Name()}) {
+  const auto or_user = [&user](std::string_view name) { return Name(name.empty() ? user : name); };
+  for (const Name& of_user :
+       {Name(user), or_user(subject), or_user(without_alternative_name(subject)), Name(""), Name()}) {
     for (const Name& of_client : {Name(client_id), Name(""), Name()}) {
       const QuotaEntity entity{.user = of_user, .client_id = of_client};
       if (const std::uint64_t rate = rate_of(entity, kind); rate != 0) return Quota{entity, rate};

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "metadata/state/access/subject.h"
 #include "metadata/state/access/unknown_groups.h"
 #include "metadata/state/consumer_groups/group_configs.h"
 #include "metadata/state/partitions/topic_settings.h"
@@ -11,9 +12,23 @@
 namespace walrus::metadata {
 namespace {
 
+/// A stored certificate may have a short name that it would not get at a login.
 Access::Client client_of(const Principal& principal) {
-  return {
-      .user = principal.user, .address = principal.address, .subject = principal.subject, .groups = principal.groups};
+  const std::string& subject = principal.subject;
+  const bool is_foreign = has_name(subject, principal.user) && short_name_of(subject) != principal.user;
+  return {.user = is_foreign ? subject : principal.user,
+          .address = principal.address,
+          .subject = subject,
+          .groups = principal.groups};
+}
+
+const std::string& shown_name(const Principal& principal) {
+  return principal.subject.empty() ? principal.user : principal.subject;
+}
+
+/// A user with a password has got the name of a token since, or of a certificate that was stored without a subject.
+bool was_displaced(const Access& access, const Principal& principal) {
+  return !principal.by_password && principal.subject.empty() && access.users.contains(principal.user);
 }
 
 bool was_deleted(const View& view, const Principal& principal) {
@@ -57,7 +72,7 @@ std::string_view exposed_to(const View& view, std::string_view topic, const Queu
 bool principal_may(const View& view, const Principal& principal, Operation operation, std::string_view topic) {
   const AccessPtr& access = view.access();
   if (!access) return true;
-  if (was_deleted(view, principal)) return false;
+  if (was_deleted(view, principal) || was_displaced(*access, principal)) return false;
   const PartitionPtr partition = view.find_partition(topic);
   return access->allows(client_of(principal), operation, Resource::kTopic, partition ? partition->topic->name : topic);
 }
@@ -79,7 +94,7 @@ Status check_dead_letters(const View& view, std::string_view topic, const QueueS
         fmt::format(
             "user {}, who has set the dead-letter topic, has no right to {} topic {}{}: change the ACLs, or set "
             "the dead-letter topic again as another user",
-            user.user, operation, name, note_on_groups(user)));
+            shown_name(user), operation, name, note_on_groups(user)));
   };
   if (was_deleted(view, user)) {
     return fail(ErrorCode::kNotAllowed,
@@ -96,13 +111,13 @@ Status check_dead_letters(const View& view, std::string_view topic, const QueueS
     return fail(ErrorCode::kNotAllowed,
                 fmt::format("user {0} has brought topic {1} into the group and could write to it, but has no right to "
                             "write topic {2}{3}: grant it, or confirm dead={2} with QUEUE",
-                            settings.subscriber->user, topic, dead, note_on_groups(*settings.subscriber)));
+                            shown_name(*settings.subscriber), topic, dead, note_on_groups(*settings.subscriber)));
   }
   if (const std::string_view reader = exposed_to(view, topic, settings); !reader.empty()) {
     return fail(ErrorCode::kNotAllowed,
                 fmt::format("{0} may read topic {2} but not topic {1}, which user {3} has brought into the group: "
                             "if its records may go there, confirm dead={2} with QUEUE",
-                            reader, topic, dead, settings.subscriber->user));
+                            reader, topic, dead, shown_name(*settings.subscriber)));
   }
   return check_takes_dead_letters(view, dead);
 }
