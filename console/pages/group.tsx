@@ -126,8 +126,10 @@ export function GroupPage({ topic, name, kind }: { topic: string; name: string; 
     group && <ResetOffsets group={group} topics={topics} shown={group} hasTwin={hasTwin || Boolean(group.has_twin)} done={wasReset} close={close} />;
   const remove = (close: () => void) => (
     <Dialog title={<>Delete <UserText text={name} /></>} verb="Delete" confirm={name} call={{ method: "DELETE", url: api(path, { kind: twinKind(group) }) }}
-      cli={["group", "delete", name, "--topic", topic, ...kindWords(twinKind(group))]} done={() => go(topicHref(topic, { tab: "groups" }))} close={close}>
+      cli={["group", "delete", name, "--topic", topic, ...kindWords(twinKind(group))]} done={() => go(topicHref(topic, { tab: "groups" }))} close={close}
+      disabled={Boolean(group?.members)}>
       <p>The group loses its position in this topic. The records stay.</p>
+      {Boolean(group?.members) && <Failure error={new Error(`The group has ${counted(group?.members ?? 0, "member")}: stop its consumers first.`)} />}
     </Dialog>
   );
   return (

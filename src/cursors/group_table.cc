@@ -116,6 +116,7 @@ void GroupTable::execute(const GroupCall& call, GroupDone done) {
   const metadata::PartitionPtr partition = view->find_partition(context_->partition);
   if (!partition) return done(fail(ErrorCode::kTopicNotFound));
   if (const Status status = check_no_heirs(*view, *partition, call); !status) return done(fail(status.error()));
+  if (const Status status = check_no_share_members(*view, *partition, call); !status) return done(fail(status.error()));
   if (call.group == metadata::kSharedGroup) {
     if (call.is<verbs::Forget>()) return shared_->reset(partition->start(), std::move(done));
     if (!call.is<verbs::Read, verbs::Commit, verbs::Seek>()) {

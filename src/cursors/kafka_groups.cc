@@ -55,6 +55,28 @@ bool is_for_kafka_group(const metadata::View& view, PartitionId partition, const
          std::ranges::binary_search(*group->topics, found->topic->id);
 }
 
+std::uint32_t share_members(const metadata::View& view, const metadata::PartitionInfo& partition,
+                            const std::string& group) {
+  const metadata::ConsumerGroupPtr found = metadata::find_consumer_group(view, group);
+  if (!found || found->type != metadata::GroupType::kShare || group == metadata::kSharedGroup) return 0;
+  const metadata::GroupInfo stored = view.groups(partition)->get(group);
+  // The members make a queue of their own of anything but a cursor that has readers.
+  const bool will_be_theirs = found->subscribes_to(partition.topic->id) && (stored.queue || stored.is_unread());
+  return stored.of_share_group() || will_be_theirs ? found->members : 0;
+}
+
+Error has_members(std::string_view group, std::uint32_t members) {
+  return {ErrorCode::kRefused,
+          fmt::format("group {} has {} member{}: stop its consumers first", group, members, members == 1 ? "" : "s")};
+}
+
+Status check_no_share_members(const metadata::View& view, const metadata::PartitionInfo& partition,
+                              const GroupCall& call) {
+  if (!call.is<verbs::Seek, verbs::Forget, verbs::EndQueue>()) return {};
+  const std::uint32_t members = share_members(view, partition, call.group);
+  return members == 0 ? Status() : fail(has_members(call.group, members));
+}
+
 Status check_no_heirs(const metadata::View& view, const metadata::PartitionInfo& partition, const GroupCall& call) {
   const metadata::GroupInfo* const cursor = metadata::inherited_cursor(view, partition, call.group);
   const bool moves = call.is<verbs::Seek, verbs::Forget>();

@@ -5,8 +5,10 @@
 // Loop thread only.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "cursors/group_call.h"
@@ -25,8 +27,19 @@ void add_queue_type(const metadata::View& view, const metadata::PartitionInfo& p
 /// The call names a consumer group that reads any partition of this partition's topic.
 bool is_for_kafka_group(const metadata::View& view, PartitionId partition, const GroupCall& call);
 
+/// The members of the share group that uses this name in the partition; 0 if there is none.
+std::uint32_t share_members(const metadata::View& view, const metadata::PartitionInfo& partition,
+                            const std::string& group);
+/// The kRefused of a change that a group's members would undo, or suffer from.
+Error has_members(std::string_view group, std::uint32_t members);
+
 /// kRefused if the call moves, deletes or begins to read an inherited cursor while its consumer group has members.
 Status check_no_heirs(const metadata::View& view, const metadata::PartitionInfo& partition, const GroupCall& call);
+
+/// kRefused if the call moves, deletes or ends the work queue of a share group that has members, or positions one that
+/// they are about to begin.
+Status check_no_share_members(const metadata::View& view, const metadata::PartitionInfo& partition,
+                              const GroupCall& call);
 
 /// If the call deletes the cursor of twins, and the consumer group has no offset of its own in the partition: the
 /// cursor's offset, at which that group starts.

@@ -211,7 +211,7 @@ class GroupNames(SettingsCase, VersionsCase):
         for group, kind in ("billing", "kafka"), ("modern", "consumer"):
             self.assertRegex(self.cli(node, "group", "describe", group), rf"kind +{kind}\n.*\nmembers +1\nlag +13\n")
             for words in ("reset", group, "--to", "earliest"), ("delete", group), ("seek", "t", group, "0"), ("delete", "t", group):
-                self.assertIn("has 1 members", self.try_cli(node, "group", *words).stderr, words)
+                self.assertIn("has 1 member", self.try_cli(node, "group", *words).stderr, words)
         self.assertIn("has 1 members", self.try_cli(node, "consume", "t#1", "--group", "modern", "--max", "1").stderr)
         self.assertIn("has 1 members", Client([node]).once("COMMIT t#0 billing 3").decode(), "nobody has read with this cursor")
         self.assertIn("OK", Client([node]).once("COMMIT t#1 billing 8").decode(), "the cursor's readers go on")
@@ -292,7 +292,7 @@ class GroupNames(SettingsCase, VersionsCase):
         self.assertRegex(self.cli(node, "group", "describe", "billing"), r"kind +kafka\n.*\nmembers +1\n")
         for topic in ("stock", "early"):
             self.assertIn("stop its consumers", self.try_cli(node, "group", "reset", "billing", "-t", topic, "--to", "latest").stderr)
-        self.assertIn("has 1 members", Client([node]).once("API POST /v1/topics/stock/groups/billing/seek?to=latest").decode())
+        self.assertIn("has 1 member", Client([node]).once("API POST /v1/topics/stock/groups/billing/seek?to=latest").decode())
         plan = self.try_cli(node, "group", "reset", "billing", "-t", "t", "--to", "latest", "--dry-run")
         self.assertEqual((plan.returncode, "Records skipped: 5." in plan.stdout, "stop its consumers" in plan.stderr), (0, True, True))
         Client([node]).ask("SEEK audit billing 3")

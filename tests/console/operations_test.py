@@ -38,6 +38,12 @@ class Operations(ConsoleCase):
         page.click("Groups")
         page.click("mail")
         page.see_column("Members", "Member id", ["the-member"])
+        for action in "Reset offsets", "Delete group":
+            page.click(action)
+            page.see("stop its consumers first", "dialog [role=alert]")
+            self.assertTrue(page.run("return document.querySelector('dialog .primary').disabled"))
+            page.click("Cancel")
+        kafka.ask("ShareGroupHeartbeat", 1, {"GroupId": "mail", "MemberId": "the-member", "MemberEpoch": -1})
         page.click("Reset offsets")
         page.see("1 record will come again", "dialog")
         page.submit("Reset")

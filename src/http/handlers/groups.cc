@@ -1,6 +1,4 @@
 // Shows and manages the groups of a topic: cursors, work queues, and Kafka's consumer groups.
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <cstdint>
 #include <memory>
@@ -126,6 +124,15 @@ metadata::ConsumerGroupPtr group_to_extend(const Exchange& exchange, const metad
     if (!view->groups(*view->find_partition(*topic, index))->get(exchange.name).is_unread()) return nullptr;
   }
   return group;
+}
+
+/// Each leader refuses for its own partition. Asking first keeps a change from reaching only some of them.
+std::uint32_t share_members(const Exchange& exchange, const Partitions& partitions) {
+  const metadata::ViewPtr view = exchange.context.metadata.view();
+  for (const metadata::PartitionPtr& partition : partitions) {
+    if (const std::uint32_t members = cursors::share_members(*view, *partition, exchange.name)) return members;
+  }
+  return 0;
 }
 
 std::unexpected<Error> no_such_group() { return fail(ErrorCode::kNotFound, "the topic has no group of this name"); }
@@ -309,6 +316,9 @@ Handled delete_group(Exchange& exchange) {
   const Standings standings = co_await find_standings(exchange, partitions, kind);
   if (standings.error) co_return fail(*standings.error);
   if (standings.known.empty()) co_return no_such_group();
+  if (const std::uint32_t members = share_members(exchange, partitions); members > 0) {
+    co_return fail(cursors::has_members(exchange.name, members));
+  }
   WALRUS_CO_ASSIGN(cursors::GroupCall call, call_for(exchange, standings, verbs::Forget{}));
   co_return co_await respond_to_change(exchange, partitions_of(standings.known), std::move(call));
 }
@@ -331,7 +341,8 @@ Handled seek_group(Exchange& exchange) {
       !is_kafka && kind.value_or(true) ? group_to_extend(exchange, *partitions.front()->topic) : nullptr;
   if (kind && standings.known.empty() && !extended) co_return no_such_group();
   WALRUS_CO_ASSIGN(cursors::GroupCall call, call_for(exchange, standings, verbs::Seek{}));
-  std::uint32_t members = 0;
+  std::uint32_t members = share_members(exchange, partitions);
+  if (members > 0 && !dry_run) co_return fail(cursors::has_members(exchange.name, members));
   if (extended) {
     call.of_kafka = true;
     members = extended->members;
@@ -344,10 +355,7 @@ Handled seek_group(Exchange& exchange) {
     }
     members = standings.known.front().members;
   }
-  if (dry_run && members > 0 && !despite_members) {
-    co_return fail(ErrorCode::kRefused,
-                   fmt::format("group {} has {} members: stop its consumers first", exchange.name, members));
-  }
+  if (dry_run && members > 0 && !despite_members) co_return fail(cursors::has_members(exchange.name, members));
   WALRUS_CO_ASSIGN(const std::vector<Offset> targets, co_await resolve_parameter(exchange, partitions, "to"));
   std::vector<Result<cursors::GroupResponse>> results(partitions.size());
   if (!dry_run) {
