@@ -22,8 +22,8 @@ function SendBack({ group, chosen, done, close }: { group: Group; chosen: string
       call={{ method: "POST", url: api(["topics", group.topic, "groups", group.name, "redrive"], { offsets }) }}>
       <Field label="Offsets in the dead-letter topic, such as 3,7,10-20"><input {...bind("offsets")} className="mono" /></Field>
       <p>
-        They are appended to <UserText text={group.topic} /> as new records, so <b>its other groups see them again</b>. They also stay in the
-        dead-letter topic.
+        They are appended to <UserText text={group.topic} /> as new records, each to the partition that it came from, so{" "}
+        <b>its other groups see them again</b>. They also stay in the dead-letter topic.
       </p>
     </Dialog>
   );

@@ -28,7 +28,7 @@ std::string dead_letter_batch(const storage::RecordView& record, const DeadLette
     headers.resize(kMaxOwn);
   }
   const std::array<storage::RecordHeader, kOriginHeaders> added{{{kOriginTopicHeader, origin.topic},
-                                                                 {"__dlq.errors.partition", partition},
+                                                                 {kOriginPartitionHeader, partition},
                                                                  {"__dlq.errors.offset", offset},
                                                                  {"__dlq.errors.group", origin.group},
                                                                  {"__dlq.errors.delivery.count", attempts},

@@ -12,6 +12,7 @@
 namespace walrus::cursors {
 
 inline constexpr std::string_view kOriginTopicHeader = "__dlq.errors.topic";
+inline constexpr std::string_view kOriginPartitionHeader = "__dlq.errors.partition";
 
 constexpr bool is_origin_header(std::string_view name) { return name.starts_with("__dlq.errors."); }
 

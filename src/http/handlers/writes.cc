@@ -186,11 +186,16 @@ Result<std::string> dead_topic_of(const Exchange& exchange, const Partitions& pa
   return fail(ErrorCode::kNotFound, "the topic has no work queue of this name with a dead-letter topic");
 }
 
-/// Adds a dead letter without the headers about its origin. Refuses a letter from another topic, since several queues
-/// can share a dead-letter topic.
+/// Adds a dead letter without the headers about its origin, for the partition that it came from: its producer may place
+/// keys otherwise than this node would. Refuses a letter from another topic, since several queues can share a
+/// dead-letter topic.
 Status add_dead_letter(const Exchange& exchange, const storage::RecordView& letter, TopicWrite& write) {
   NewRecord record = copy_of(letter);
   for (const auto& header : record.headers) {
+    if (header.name == cursors::kOriginPartitionHeader) {
+      const auto partition = protocol::parse_number(header.value.value_or(""));
+      if (partition && *partition < write.partition_count()) record.partition = static_cast<std::uint32_t>(*partition);
+    }
     if (header.name != cursors::kOriginTopicHeader || header.value == exchange.topic) continue;
     return fail(ErrorCode::kRefused, fmt::format("dead letter {} came from another topic: see its header {}",
                                                  letter.offset, cursors::kOriginTopicHeader));
