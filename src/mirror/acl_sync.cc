@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <optional>
 #include <set>
+#include <span>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -12,8 +14,10 @@
 #include "admin/users.h"
 #include "base/log.h"
 #include "kafka_protocol/acls.h"
+#include "kafka_protocol/topic_names.h"
 #include "metadata/await_proposal.h"
 #include "metadata/state/access/access_changes.h"
+#include "metadata/state/mirrors/copied_offsets.h"
 
 namespace walrus::mirror {
 namespace {
@@ -111,33 +115,86 @@ io::Flow<Status> copy_differences(Context& context, const std::string& name,
   co_return Status();
 }
 
-/// Warns of ALLOWs on mirrored topics that the source does not have. They are this cluster's own, as after a reversal,
-/// or another mirror's. The ACLs of administrators are left out.
-void name_further_allows(const metadata::View& view, const metadata::MirrorInfo& mirror, const std::set<Acl>& wanted,
-                         Notices& notices) {
-  const auto users = admin::NamePattern::compile(mirror.config.acl_users());
-  if (!users || !view.access()) return;
-  std::set<std::string_view> topics;
+using TopicNames = std::set<std::string_view>;
+
+bool covers_one_of(const Acl& acl, const TopicNames& topics) {
+  if (acl.resource != metadata::Resource::kTopic) return false;
+  if (acl.name == metadata::kAny && !acl.prefixed) return !topics.empty();
+  const auto first = topics.lower_bound(acl.name);
+  return first != topics.end() && (acl.prefixed ? first->starts_with(acl.name) : *first == acl.name);
+}
+
+TopicNames mirrored_topics(const metadata::View& view, const metadata::MirrorInfo& mirror) {
+  TopicNames topics;
   for (const metadata::TopicPtr& topic : metadata::topics_of(view, mirror)) topics.insert(topic->name);
-  std::vector<const Acl*> further;
+  return topics;
+}
+
+/// The ACLs here that the mirror would copy, but that the source lacks. The ALLOWs of administrators are left out, and
+/// so are the implicit ones, which a source does not list.
+std::vector<Acl> acls_only_here(const metadata::View& view, const metadata::MirrorInfo& mirror,
+                                const std::set<Acl>& wanted) {
+  std::vector<Acl> found;
+  const auto users = admin::NamePattern::compile(mirror.config.acl_users());
+  if (!users || !view.access()) return found;
   for (const Acl& acl : view.access()->acls) {
-    if (acl.deny || acl.resource != metadata::Resource::kTopic || wanted.contains(acl) || !users->matches(acl.user)) {
-      continue;
-    }
-    const bool is_for_all = acl.name == metadata::kAny && !acl.prefixed;
-    const auto first = is_for_all ? topics.begin() : topics.lower_bound(acl.name);
-    if (first == topics.end() ||
-        !(is_for_all || *first == acl.name || (acl.prefixed && first->starts_with(acl.name)))) {
-      continue;
-    }
+    if (acl.resource == metadata::Resource::kCluster || wanted.contains(acl)) continue;
     const Acl of_administrator{
         .resource = metadata::Resource::kCluster, .name = std::string(metadata::kClusterName), .user = acl.user};
-    if (!view.access()->acls.contains(of_administrator)) further.push_back(&acl);
+    const bool is_exempt = metadata::is_implicit(view.access(), acl) || view.access()->acls.contains(of_administrator);
+    if (acl.deny || (users->matches(acl.user) && !is_exempt)) found.push_back(acl);
   }
-  if (further.empty()) return;
-  notices.add_warning(
-      fmt::format("{} ACLs here allow more on mirrored topics than the source's, such as: {}. acl remove deletes one",
-                  further.size(), admin::describe(admin::AclChange::kGrant, *further.front())));
+  return found;
+}
+
+bool is_reversed(const metadata::View& view, const metadata::MirrorInfo& mirror) {
+  return !mirror.reversals.empty() || std::ranges::any_of(metadata::topics_of(view, mirror), [&](const auto& topic) {
+    return metadata::find_finished_reversal(view, *topic) != nullptr;
+  });
+}
+
+/// A reversed site has the ACLs of its time as the active one, and no mirror has copied those. So what the source has
+/// revoked since is removed here. ALLOWs stay if they cover only topics that the mirror does not fill, such as one with
+/// records that were set aside. DENYs stay, too, since they may be meant for this site alone.
+std::vector<Acl> revoked_since_reversal(const metadata::View& view, const metadata::MirrorInfo& mirror,
+                                        const std::set<Acl>& wanted) {
+  if (!is_reversed(view, mirror)) return {};
+  std::vector<Acl> acls = acls_only_here(view, mirror, wanted);
+  std::erase_if(acls, [&](const Acl& acl) { return acl.deny || metadata::is_copied_acl(view, acl); });
+  if (acls.empty()) return acls;
+  const TopicNames mirrored = mirrored_topics(view, mirror);
+  TopicNames others;
+  kafka::each_topic(view, [&](const metadata::TopicPtr& topic) {
+    if (!mirrored.contains(topic->name)) others.insert(topic->name);
+  });
+  std::erase_if(acls, [&](const Acl& acl) { return covers_one_of(acl, others) && !covers_one_of(acl, mirrored); });
+  return acls;
+}
+
+io::Flow<Status> revoke_own_acls(Context& context, const std::string& name, std::vector<Acl> acls) {
+  const admin::ChangedAcls changed =
+      co_await admin::change_some_acls(admin::Call::of_node(context.metadata), admin::AclChange::kRevoke, acls);
+  for (const Acl& acl : std::span(acls).first(changed.count)) {
+    log::info("mirror {}: {}", name, sanitized(admin::describe(admin::AclChange::kRevoke, acl)));
+  }
+  co_return changed.rest;
+}
+
+/// Warns of ACLs that will make this cluster differ from the source after a promotion. They are its own, or another
+/// mirror's.
+void name_further_acls(const metadata::View& view, const metadata::MirrorInfo& mirror, const std::set<Acl>& wanted,
+                       Notices& notices) {
+  const std::vector<Acl> only_here = acls_only_here(view, mirror, wanted);
+  const auto warn_of = [&](std::string_view effect, const auto& is_meant) {
+    const auto first = std::ranges::find_if(only_here, is_meant);
+    if (first == only_here.end()) return;
+    notices.add_warning(fmt::format("{} ACLs here {} than the source's, such as: {}. acl remove deletes one",
+                                    std::ranges::count_if(only_here, is_meant), effect,
+                                    admin::describe(admin::AclChange::kGrant, *first)));
+  };
+  const TopicNames topics = mirrored_topics(view, mirror);
+  warn_of("allow more on mirrored topics", [&](const Acl& acl) { return !acl.deny && covers_one_of(acl, topics); });
+  if (is_reversed(view, mirror)) warn_of("deny more", [](const Acl& acl) { return acl.deny; });
 }
 
 bool is_all_promoted(const metadata::MirrorInfo& mirror) {
@@ -155,10 +212,11 @@ io::Flow<Notices> sync_acls(Context& context, std::string name, Source& source) 
   const metadata::MirrorPtr mirror = metadata::find_mirror(*view, name);
   if (!mirror) co_return notices;
   Status copied = wanted ? Status() : fail(wanted.error());
-  if (wanted) copied = co_await copy_differences(context, name, differences_to(*view, *mirror, *wanted));
+  if (wanted) copied = co_await revoke_own_acls(context, name, revoked_since_reversal(*view, *mirror, *wanted));
+  if (copied) copied = co_await copy_differences(context, name, differences_to(*view, *mirror, *wanted));
   const metadata::ViewPtr after = context.metadata.view();
   const metadata::MirrorPtr now = metadata::find_mirror(*after, name);
-  if (copied && now) name_further_allows(*after, *now, *wanted, notices);
+  if (copied && now) name_further_acls(*after, *now, *wanted, notices);
   if (!copied) notices.add_problem("ACLs are not copied: " + reason_of(copied.error()));
   const auto admits_anybody = [](const Acl& acl) {
     return !acl.deny && (acl.user == metadata::kAny || acl.user == metadata::kAnonymous);

@@ -1,6 +1,6 @@
 // Copies each DENY ACL of a mirror's source, and each ALLOW for the users that the mirror selects. Removes the copied
-// ACLs that the source no longer has. ACLs on the cluster resource are left out, so no source can make a user an
-// administrator here.
+// ACLs that the source no longer has, and at a reversed site also such ALLOWs of its own. ACLs on the cluster resource
+// are left out, so no source can make a user an administrator here.
 //
 // Failure: what it cannot do is in the notices, and the ACLs stay as they are. Loop thread only.
 #pragma once

@@ -1,5 +1,7 @@
 """What a move needs beside records: ACLs, share groups, and a login with a token."""
 
+import json
+
 from issuer import Issuer
 from kafka_versions import VersionsCase
 from mirror_case import MirrorCase
@@ -37,6 +39,37 @@ class AccessTest(MirrorCase, VersionsCase):
         until(lambda: not may("state", "shop-a"), "the ACL is revoked here, too")
         self.assertTrue(may("get", "own"))
         self.assertRegex(self.verify(), "1 ACLs here allow more on mirrored topics than the source's, such as: grant shop read topic own")
+
+    def test_a_reversed_site_loses_the_allows_that_the_active_one_revokes(self):
+        self.start_both()
+        self.create("pay")
+        for site in self.source, self.target:
+            self.cli(site, "register", "keeps-it-open" if site is self.target else "pay")
+            self.cli(site, "user", "add", "admin", "--admin", stdin="secret")
+            self.cli(site, "user", "add", "bob", stdin="secret")
+        for acl in "read topic pay", "read group billing", "write topics pa", "describe topic pay", "delete topic pay --deny":
+            self.cli(self.source, "acl", "add", "bob", *acl.split())
+        self.add("--acls", ".*")
+        self.verify()
+        self.mirror("promote", "--all", "m")
+        self.mirror("remove", "m")
+        self.source, self.target = self.target, self.source
+
+        def acls():
+            listed = json.loads(self.cli(self.target, "acl", "list", "--json"))
+            return sorted(f"{acl['user']} {acl['operation']} {acl['name']}" for acl in listed if acl["resource"] != "cluster")
+        self.cli(self.source, "acl", "remove", "bob", "write", "topics", "pa")
+        self.cli(self.target, "register", "own")
+        self.cli(self.target, "acl", "add", "bob", "read", "topic", "own")
+        self.cli(self.target, "user", "add", "local", "--admin", stdin="secret")
+        before = acls()
+        self.mirror("reverse", "m", "--source", f"127.0.0.1:{self.source.kafka_port}", "--refresh-ms", "200", "--topics", "pay", "--acls", ".*")
+        for acl in "read topic pay", "read group billing", "delete topic pay --deny":
+            self.cli(self.source, "acl", "remove", "bob", *acl.split())
+        left = [acl for acl in before if acl not in ("bob write pa", "bob read pay", "bob read billing")]
+        self.assertEqual(len(left), len(before) - 3)
+        until(lambda: acls() == left, "the revocations hold here, too")
+        self.assertIn("1 ACLs here deny more than the source's", self.verify())
 
     def test_a_share_group_goes_on_at_its_start_offset(self):
         self.start_both()
