@@ -6,6 +6,7 @@
 
 #include "metadata/state/backup/backup.h"
 #include "metadata/state/backup/saved_deletions.h"
+#include "metadata/state/consumer_groups/group_configs.h"
 #include "metadata/state/mirrors/mirrors.h"
 #include "metadata/state/nodes/health.h"
 #include "metadata/state/partitions/cluster_defaults.h"
@@ -102,6 +103,19 @@ Result<PlannedDeletions> deletions_by(const metadata::View& view, std::span<cons
     follows_checkpoint = follows_checkpoint || command.change_backup().request_checkpoint();
   }
   return all;
+}
+
+TopicRole role_of(const metadata::View& view, const metadata::TopicInfo& topic) {
+  if (!topic.mirror.empty()) return TopicRole::kMirrored;
+  for (const auto& [name, partition] : view.partitions()) {
+    for (const auto& [group, stored] : *view.groups(*partition)) {
+      if (!stored.queue) continue;
+      const auto settings = metadata::effective_settings(view, partition->topic->name, group, stored.queue->settings);
+      const metadata::PartitionPtr dead = view.find_partition(settings.dead_topic);
+      if (dead && dead->topic->id == topic.id) return TopicRole::kDeadLetters;
+    }
+  }
+  return TopicRole::kNone;
 }
 
 std::string backup_warning(const metadata::View& view, std::span<const PlannedDeletion> deletions) {

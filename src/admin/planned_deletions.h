@@ -26,6 +26,9 @@ struct PlannedDeletion {
   bool skips_backup = false;  ///< it does not wait for the bucket, even where others do
 };
 
+/// What the cluster itself fills a topic with.
+enum class TopicRole : std::uint8_t { kNone, kMirrored, kDeadLetters };
+
 struct DeletionPreview {
   struct Topic {
     std::string name;
@@ -44,12 +47,15 @@ struct DeletionPreview {
   std::vector<Topic> topics = {};  ///< those that lose records and that the client may describe; the largest loss first
   std::uint64_t unlisted_topics = 0;
   bool has_bucket = false;
-  std::string backup_warning = {};  ///< for people: what the bucket cannot undo, or why the change will wait
+  std::string backup_warning = {};    ///< for people: what the bucket cannot undo, or why the change will wait
+  std::optional<Offset> before = {};  ///< of a trim. A trim before this offset deletes no more than was counted
+  TopicRole role = TopicRole::kNone;  ///< of a topic that is deleted
 };
 
 /// For the commands of Call::planned.
 Result<std::vector<PlannedDeletion>> deletions_by(const metadata::View& view,
                                                   std::span<const metadata::Command> commands);
+TopicRole role_of(const metadata::View& view, const metadata::TopicInfo& topic);
 /// Empty without a bucket, and if all that is deleted reaches the bucket first.
 std::string backup_warning(const metadata::View& view, std::span<const PlannedDeletion> deletions);
 

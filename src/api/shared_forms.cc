@@ -112,6 +112,10 @@ Json preview_json(const admin::DeletionPreview& preview) {
   Json json = {
       {"topics", std::move(topics)}, {"unlisted_topics", preview.unlisted_topics}, {"has_bucket", preview.has_bucket}};
   if (!preview.backup_warning.empty()) json["backup_warning"] = preview.backup_warning;
+  if (preview.before) json["before"] = preview.before->value();
+  if (preview.role != admin::TopicRole::kNone) {
+    json["role"] = preview.role == admin::TopicRole::kMirrored ? "mirrored" : "dead_letters";
+  }
   return json;
 }
 

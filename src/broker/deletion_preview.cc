@@ -1,6 +1,7 @@
 #include "broker/deletion_preview.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <iterator>
 #include <map>
 #include <memory>
@@ -198,8 +199,13 @@ admin::Call dry_run_of(admin::Call call) {
 }
 
 io::Flow<Result<DeletionPreview>> preview_planned(PartitionReader& reader, admin::Call call, io::Loop& loop) {
-  WALRUS_CO_ASSIGN(auto deletions, admin::deletions_by(*call.metadata.view(), *call.planned));
-  co_return co_await preview_deletions(reader, call, std::move(deletions), loop);
+  WALRUS_CO_ASSIGN(const auto deletions, admin::deletions_by(*call.metadata.view(), *call.planned));
+  DeletionPreview preview = co_await preview_deletions(reader, call, deletions, loop);
+  for (const admin::PlannedDeletion& deletion : deletions) {
+    if (deletion.partition) preview.before = deletion.before;
+    if (deletion.before == Offset(UINT64_MAX)) preview.role = admin::role_of(*call.metadata.view(), *deletion.topic);
+  }
+  co_return preview;
 }
 
 }  // namespace walrus::broker
