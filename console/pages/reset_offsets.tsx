@@ -1,6 +1,6 @@
 // The dialog that resets the offsets of a group, in one of its topics or in all.
 import { useEffect, useState } from "react";
-import { api, send } from "../api/client";
+import { api, Call, send } from "../api/client";
 import type { Group, GroupRow, Seek } from "../api/types";
 import { Dialog, Field, useFields } from "../ui/action";
 import { counted, whole } from "../ui/format";
@@ -12,21 +12,26 @@ const OFFSET = /^\d+$|^\d+:\d+(,\d+:\d+)*$/;
 
 export const kindWords = (kind?: string): string[] => (kind ? ["--kind", kind === "kafka" ? "kafka" : "cursor"] : []);
 
-type Effect = Pick<Seek, "again" | "skipped" | "creates">;
-type Target = { topic: string; url: string };
+/** `url` lacks the position. */
+type Target = { topic: string; url: string; to: string };
+/** `targets` have the offsets that were counted, since a position such as latest moves on while the user confirms. */
+type Effect = Pick<Seek, "again" | "skipped" | "creates"> & { targets: Target[] };
+
+const seekCall = ({ url, to }: Target, isDryRun = false): Call => ({ method: "POST", url, body: { to, ...(isDryRun && { dry_run: true }) } });
 
 /** One topic after the other, up to the first that fails. */
 async function seekAll(targets: Target[], isDryRun: boolean, isWanted = () => true): Promise<Effect> {
-  const sum: Effect = { again: 0, skipped: 0 };
-  for (const [index, { topic, url }] of targets.entries()) {
+  const sum: Effect = { again: 0, skipped: 0, targets: [] };
+  for (const [index, target] of targets.entries()) {
     if (!isWanted()) break;
-    const seek = await send<Seek>({ method: "POST", url, body: isDryRun ? { dry_run: true } : undefined }).catch((error: Error) => {
-      const done = isDryRun || index === 0 ? "" : `Only the topics before ${topic} were reset. `;
-      throw targets.length === 1 ? error : new Error(`${done}${topic}: ${error.message}`);
+    const seek = await send<Seek>(seekCall(target, isDryRun)).catch((error: Error) => {
+      const done = isDryRun || index === 0 ? "" : `Only the topics before ${target.topic} were reset. `;
+      throw targets.length === 1 ? error : new Error(`${done}${target.topic}: ${error.message}`);
     });
     sum.again += seek.again;
     sum.skipped += seek.skipped;
     sum.creates ||= seek.creates;
+    sum.targets.push({ ...target, to: seek.partitions.map(({ partition, to }) => `${partition}:${to}`).join(",") });
   }
   return sum;
 }
@@ -66,15 +71,15 @@ export function ResetOffsets({ group: { name, kind, type }, topics, shown, hasTw
   const partition = partitions && fields.partition;
   const twinKind = hasTwin ? kind : undefined;
   // With a kind the node creates no group. A share group has no work queue in a topic until its members fetch there.
-  const query = { to, partition, kind: partitions || type === "share" ? twinKind : kind };
-  const targets = (topic ? [topic] : topics).map((each) => ({ topic: each, url: api(["topics", each, "groups", name, "seek"], query) }));
+  const query = { partition, kind: partitions || type === "share" ? twinKind : kind };
+  const targets = (topic ? [topic] : topics).map((each) => ({ topic: each, to, url: api(["topics", each, "groups", name, "seek"], query) }));
   const lacksTopic = targets.length > 1 && OFFSET.test(to);
   const { effect, error } = useDryRun(lacksTopic ? [] : targets);
   const refusal = lacksTopic ? new Error("An offset needs one topic. For all topics, give earliest, latest or a time.") : error;
   const where = [...(topic ? ["--topic", topic] : []), ...(partition ? ["--partition", partition] : [])];
   return (
     <Dialog title={<>Reset the offsets of <UserText text={name} /></>} verb="Reset" disabled={!effect || lacksTopic} close={close}
-      call={{ method: "POST", url: targets[0].url }} perform={targets.length > 1 ? () => seekAll(targets, false) : undefined}
+      call={seekCall((effect?.targets ?? targets)[0])} perform={effect && targets.length > 1 ? () => seekAll(effect.targets, false) : undefined}
       done={() => done(targets.map((target) => target.topic))} cli={["group", "reset", name, ...where, "--to", to, ...kindWords(twinKind)]}>
       <div className="fields">
         <Field label={`To: ${POSITIONS}`}><input {...bind("to")} className="mono" />{shownTime}</Field>

@@ -40,10 +40,12 @@ export function Losses({ preview, isByRetention = false }: { preview: DeletionPr
   );
 }
 
-/** For a call without a body. It is counted anew when the user has changed it. */
-export function CountedLosses({ call: { method, url } }: { call: Call }) {
+/** The dry run of a call without a body, if there is one. It is counted anew when the user has changed the call. */
+export function usePreview(call?: Call): { preview?: DeletionPreview; error?: Error } {
+  const { method, url } = call ?? {};
   const [known, setKnown] = useState<{ url: string; preview?: DeletionPreview; error?: Error }>();
   useEffect(() => {
+    if (!method || !url) return undefined;
     let isWanted = true;
     const ask = () => dryRun({ method, url }).then((preview) => ({ preview }), (error: Error) => ({ error }));
     const timer = setTimeout(() => ask().then((answer) => isWanted && setKnown({ url, ...answer })), TYPING_MS);
@@ -52,6 +54,10 @@ export function CountedLosses({ call: { method, url } }: { call: Call }) {
       clearTimeout(timer);
     };
   }, [method, url]);
-  if (known?.url !== url) return <p role="status">Counting…</p>;
-  return known.preview ? <Losses preview={known.preview} /> : <Failure error={known.error} />;
+  return known && known.url === url ? known : {};
+}
+
+export function CountedLosses({ preview, error }: ReturnType<typeof usePreview>) {
+  if (error) return <Failure error={error} />;
+  return preview ? <Losses preview={preview} /> : <p role="status">Counting…</p>;
 }

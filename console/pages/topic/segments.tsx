@@ -6,7 +6,7 @@ import type { PartitionList, Segment, SegmentList, Topic } from "../../api/types
 import { useResource } from "../../api/use_resource";
 import { Action, Dialog, Field, useFields } from "../../ui/action";
 import { bytes, dateTime, whole } from "../../ui/format";
-import { CountedLosses } from "../../ui/losses";
+import { CountedLosses, usePreview } from "../../ui/losses";
 import { POSITIONS, usePosition } from "../../ui/position";
 import { go, groupHref, setQuery, topicHref, useRoute } from "../../ui/route";
 import { Pager, Table } from "../../ui/table";
@@ -73,12 +73,16 @@ function Lanes({ topic, list }: { topic: string; list: SegmentList }) {
 function Trim({ topic, partition, close }: { topic: string; partition: number; close: () => void }) {
   const [{ before: typed }, bind] = useFields({ before: "" });
   const [before, shownTime] = usePosition(typed);
-  const call = { method: "POST", url: api(["topics", topic, "trim"], { partition, before }) } as const;
+  const trim = (position: string) => ({ method: "POST", url: api(["topics", topic, "trim"], { partition, before: position }) }) as const;
+  const counted = usePreview(before ? trim(before) : undefined);
+  // While the user confirms, a position such as latest or -100 moves on.
+  const offset = counted.preview?.before?.toString();
   return (
-    <Dialog title={`Trim partition ${partition}`} verb="Trim" confirm={topic} disabled={!before} close={close} call={call}
-      cli={["topic", "trim", topic, "--partition", String(partition), "--before", before || "POSITION"]}>
+    <Dialog title={`Trim partition ${partition}`} verb="Trim" confirm={topic} disabled={offset === undefined} close={close} call={trim(offset ?? before)}
+      cli={["topic", "trim", topic, "--partition", String(partition), "--before", offset ?? (before || "POSITION")]}>
       <Field label={`Before: ${POSITIONS}`}><input {...bind("before")} className="mono" />{shownTime}</Field>
-      {before && <CountedLosses call={call} />}
+      {before && <CountedLosses {...counted} />}
+      {offset !== undefined && offset !== before && <p>The records from offset {offset} on stay.</p>}
     </Dialog>
   );
 }

@@ -1,30 +1,62 @@
-import { api, send } from "../../api/client";
-import type { Topic } from "../../api/types";
+import { useEffect, useState } from "react";
+import { api, get, send } from "../../api/client";
+import type { PartitionList, Topic } from "../../api/types";
 import { Action, Dialog } from "../../ui/action";
 import { byteRate, bytes, counted, Measure, plain, seconds, whole } from "../../ui/format";
-import { CountedLosses } from "../../ui/losses";
+import { CountedLosses, usePreview } from "../../ui/losses";
 import { go } from "../../ui/route";
-import { Facts, UserText } from "../../ui/text";
+import { Facts, Failure, UserText } from "../../ui/text";
 import { ConfigTable } from "../configs";
 import { AlterTopic } from "./options";
 import { RestoreAction } from "./restore";
 
 const limit = (value: number | null, as: (value: number) => Measure) => (value === null ? "no limit" : plain(as(value)));
 
-function EmptyTopic({ topic: { name, partitions, records }, close }: { topic: Topic; close: () => void }) {
-  const trim = (partition: number) => ({ method: "POST", url: api(["topics", name, "trim"], { partition, before: "latest" }) }) as const;
+/** The most that one request lists. */
+const PARTITIONS_OF_PAGE = 1000;
+
+type Extent = { partition: number; start: number; end: number };
+
+async function readExtents(topic: string, signal: AbortSignal): Promise<Extent[]> {
+  const extents: Extent[] = [];
+  for (;;) {
+    const { partitions } = await get<PartitionList>(api(["topics", topic, "partitions"], { skip: extents.length, max: PARTITIONS_OF_PAGE }), signal);
+    for (const { partition, start, end } of partitions) {
+      if (end === null) throw new Error(`Partition ${partition} has not told where it ends.`);
+      extents.push({ partition, start, end });
+    }
+    if (partitions.length < PARTITIONS_OF_PAGE) return extents;
+  }
+}
+
+/** It deletes the records that are there when it opens. */
+function EmptyTopic({ topic: { name }, close }: { topic: Topic; close: () => void }) {
+  const [{ extents, error }, setKnown] = useState<{ extents?: Extent[]; error?: Error }>({});
+  useEffect(() => {
+    const running = new AbortController();
+    void readExtents(name, running.signal).then((found) => ({ extents: found }), (failure: Error) => ({ error: failure }))
+      .then((answer) => running.signal.aborted || setKnown(answer));
+    return () => running.abort();
+  }, [name]);
+  const trim = (partition: number, before: number) => ({ method: "POST", url: api(["topics", name, "trim"], { partition, before }) }) as const;
   const trimAll = async () => {
-    for (let partition = 0; partition < partitions; partition++) {
-      await send(trim(partition)).catch((error: Error) => {
-        throw partition === 0 ? error : new Error(`Only the partitions before ${partition} were emptied: ${error.message}`);
+    for (const { partition, end } of extents ?? []) {
+      await send(trim(partition, end)).catch((failure: Error) => {
+        throw partition === 0 ? failure : new Error(`Only the partitions before ${partition} were emptied: ${failure.message}`);
       });
     }
   };
+  const records = extents?.reduce((sum, { start, end }) => sum + end - start, 0) ?? 0;
   return (
-    <Dialog title={<>Empty <UserText text={name} /></>} verb="Empty" confirm={name} close={close} call={trim(0)} perform={trimAll}
+    <Dialog title={<>Empty <UserText text={name} /></>} verb="Empty" confirm={name} disabled={!extents} close={close} call={trim(0, 0)} perform={trimAll}
       cli={["topic", "trim", name, "--before", "latest"]}>
-      <p className="warning">This deletes all records of {counted(partitions, "partition")}, about {whole(records)}, also those that no group has read.</p>
-      <p>The topic, its settings and its groups stay, and offsets go on counting.</p>
+      {extents && (
+        <p className="warning">
+          This deletes all records of {counted(extents.length, "partition")}, up to {whole(records)}, also those that no group has read.
+        </p>
+      )}
+      {!extents && (error ? <Failure error={error} /> : <p role="status">Counting…</p>)}
+      <p>Records that are written from now on stay. So do the topic, its settings and its groups, and offsets go on counting.</p>
     </Dialog>
   );
 }
@@ -35,7 +67,7 @@ function DeleteTopic({ topic, close }: { topic: Topic; close: () => void }) {
     <Dialog title={<>Delete <UserText text={topic.name} /></>} verb="Delete" confirm={topic.name} done={() => go("#/topics")} close={close}
       call={call} cli={["topic", "delete", topic.name]}>
       <p>This deletes all its records, and the positions of its groups.</p>
-      <CountedLosses call={call} />
+      <CountedLosses {...usePreview(call)} />
     </Dialog>
   );
 }
