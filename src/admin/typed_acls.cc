@@ -8,6 +8,7 @@
 
 #include "admin/users.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
+#include "protocol/refusal_texts.h"
 
 namespace walrus::admin {
 namespace {
@@ -30,6 +31,17 @@ Status check_is_no_pattern(const metadata::View& view, const metadata::Acl& acl)
                                                        acl.name, access::word_for(acl.resource)));
 }
 
+/// A DENY for `Intern` would be listed, and let `intern` go on.
+Status check_user_exists(const Call& call, const metadata::View& view, const metadata::Acl& acl) {
+  if (!acl.deny || acl.user == metadata::kAny || acl.user == metadata::kAnonymous) return {};
+  if (call.authorizer == nullptr || call.authorizer->may_name_other_login(acl.user)) return {};
+  if (view.access() && (view.access()->users.contains(acl.user) || view.access()->acls.contains(acl))) return {};
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("a DENY for the user {} would match nobody, since no user, certificate or token has that "
+                          "name here. Check the spelling{}",
+                          acl.user, protocol::kOrFutureUser));
+}
+
 /// Revokes the ACLs of the user that are `named`. Earlier versions stored ACLs for `User:shop` under that name, so both
 /// spellings match.
 io::Flow<Status> revoke_matching(Call call, std::string user, std::function<bool(metadata::Acl)> named,
@@ -46,11 +58,14 @@ io::Flow<Status> revoke_matching(Call call, std::string user, std::function<bool
 
 }  // namespace
 
-io::Flow<Status> grant_acls(Call call, std::vector<metadata::Acl> acls) {
+io::Flow<Status> grant_acls(Call call, std::vector<metadata::Acl> acls, bool for_future_user) {
   WALRUS_CO_ASSIGN(const metadata::ViewPtr view, co_await current_view(call, access::Action::kAlterCluster));
   for (metadata::Acl& acl : acls) {
     acl.user = user_meant_by(*view, acl.user);
-    if (const Status literal = check_is_no_pattern(*view, acl); !literal) co_return call.audited(literal);
+    Status matches = check_is_no_pattern(*view, acl);
+    if (matches) matches = check_denied_user(acl, *view);
+    if (matches && !for_future_user) matches = check_user_exists(call, *view, acl);
+    if (!matches) co_return call.audited(matches);
   }
   co_return (co_await change_some_acls(std::move(call), AclChange::kGrant, std::move(acls))).rest;
 }

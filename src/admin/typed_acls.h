@@ -13,8 +13,9 @@
 
 namespace walrus::admin {
 
-/// kInvalidArgument for a DENY whose user or resource was probably meant as a pattern.
-io::Flow<Status> grant_acls(Call call, std::vector<metadata::Acl> acls);
+/// kInvalidArgument for a DENY whose user or resource was probably meant as a pattern. So is one for a name with which
+/// nobody can log in here, unless it is `for_future_user`.
+io::Flow<Status> grant_acls(Call call, std::vector<metadata::Acl> acls, bool for_future_user);
 /// kNotFound if none of the ACLs exists. REQUIRES: all have the same user.
 io::Flow<Status> revoke_acls(Call call, std::vector<metadata::Acl> acls);
 /// kNotFound if the user has no ACL.

@@ -12,34 +12,13 @@
 #include "base/text_encoding.h"
 #include "metadata/state/access/access_changes.h"
 #include "metadata/state/access/provider_prefix.h"
+#include "metadata/state/access/subject.h"
 #include "security/scram.h"
 
 namespace walrus::admin {
 namespace {
 
 using access::Action;
-
-constexpr std::string_view kUserType = "User:";
-
-/// A DENY for `User:shop`, `group:staff` or `oidc:*` would be listed, and keep nobody out.
-Status check_denied_user(const metadata::Acl& acl, const metadata::View& view) {
-  using metadata::kGroupPrefix;
-  if (!acl.deny || (view.access() && view.access()->users.contains(acl.user))) return {};
-  const auto misspelt = [&acl](std::string_view type, std::string_view meant) {
-    return fail(ErrorCode::kInvalidArgument, fmt::format("a DENY for the user {} would match nobody; name {}{}",
-                                                         acl.user, meant, acl.user.substr(type.size())));
-  };
-  if (acl.user.starts_with(kUserType)) return misspelt(kUserType, "");
-  if (lower_case(acl.user).starts_with(lower_case(kGroupPrefix)) && !acl.user.starts_with(kGroupPrefix)) {
-    return misspelt(kGroupPrefix, kGroupPrefix);
-  }
-  if (acl.user.ends_with(":*")) return misspelt(acl.user, "its users or groups one by one");
-  const std::string provider(metadata::provider_prefix_in(acl.user));
-  if (provider.empty()) return {};
-  const std::string group(kGroupPrefix);
-  if (acl.user.starts_with(provider + group)) return misspelt(provider + group, group + provider);
-  return {};
-}
 
 Status check_grants(const metadata::View& view, const std::vector<metadata::Acl>& acls) {
   for (const metadata::Acl& acl : acls) {
@@ -107,7 +86,7 @@ io::Flow<Status> delete_user(Call call, std::string user) {
 
 std::string user_meant_by(const metadata::View& view, std::string_view typed) {
   const bool is_user = view.access() && view.access()->users.contains(typed);
-  return std::string(typed.starts_with(kUserType) && !is_user ? typed.substr(kUserType.size()) : typed);
+  return std::string(typed.substr(is_user ? 0 : metadata::user_type_length(typed)));
 }
 
 std::vector<metadata::Acl> acls_of(const metadata::View& view) {
@@ -133,6 +112,25 @@ Status check_new_acl(const metadata::Acl& acl) {
   return {};
 }
 
+Status check_denied_user(const metadata::Acl& acl, const metadata::View& view) {
+  using metadata::kGroupPrefix;
+  if (!acl.deny || (view.access() && view.access()->users.contains(acl.user))) return {};
+  const auto misspelt = [&acl](std::size_t replaced, std::string_view meant) {
+    return fail(ErrorCode::kInvalidArgument, fmt::format("a DENY for the user {} would match nobody; name {}{}",
+                                                         acl.user, meant, acl.user.substr(replaced)));
+  };
+  if (const std::size_t type = metadata::user_type_length(acl.user); type > 0) return misspelt(type, "");
+  if (lower_case(acl.user).starts_with(lower_case(kGroupPrefix)) && !acl.user.starts_with(kGroupPrefix)) {
+    return misspelt(kGroupPrefix.size(), kGroupPrefix);
+  }
+  if (acl.user.ends_with(":*")) return misspelt(acl.user.size(), "its users or groups one by one");
+  const std::string provider(metadata::provider_prefix_in(acl.user));
+  if (provider.empty()) return {};
+  const std::string group(kGroupPrefix);
+  if (acl.user.starts_with(provider + group)) return misspelt(provider.size() + group.size(), group + provider);
+  return {};
+}
+
 Result<metadata::Acl> checked_new_acl(Result<metadata::Acl> decoded) {
   if (decoded) WALRUS_TRY(check_new_acl(*decoded));
   return decoded;
@@ -155,6 +153,8 @@ io::Flow<ChangedAcls> change_some_acls(Call call, AclChange change, std::vector<
     const std::span<const metadata::Acl> left = std::span(acls).subspan(changed.count);
     const auto some = left.first(add_acls(change, left, *command.mutable_change_rights()));
     changed.rest = check_no_lockout(*call.metadata.view(), command);
+    if (changed.rest && call.validate_only)
+      changed.rest = check_applies(*call.metadata.view(), command.change_rights());
     if (changed.rest) changed.rest = co_await propose(call, fixed_plan(std::move(command)));
     if (changed.rest) changed.count += some.size();
     if (!call.change.empty()) continue;

@@ -18,7 +18,7 @@ namespace walrus::admin {
 io::Flow<Status> set_user(Call call, metadata::SetUser user);
 /// `user` is read by user_meant_by().
 io::Flow<Status> delete_user(Call call, std::string user);
-/// People write the user `shop` also as Kafka does, `User:shop`. A user with exactly that name comes first.
+/// People write the user `shop` also as `User:shop` or `user:shop`. A user with exactly that name comes first.
 std::string user_meant_by(const metadata::View& view, std::string_view typed);
 
 /// All ACLs. While the cluster has none of its own, the implicit ones that allow everything to everybody.
@@ -26,6 +26,8 @@ std::vector<metadata::Acl> acls_of(const metadata::View& view);
 /// kInvalidArgument for an ACL that would match more than intended, or nothing. Existing ones stay valid, and can be
 /// revoked.
 Status check_new_acl(const metadata::Acl& acl);
+/// kInvalidArgument for a DENY for `User:shop`, `group:staff` or `oidc:*`, which would keep nobody out.
+Status check_denied_user(const metadata::Acl& acl, const metadata::View& view);
 /// Passes a decoded ACL on, if check_new_acl() accepts it.
 Result<metadata::Acl> checked_new_acl(Result<metadata::Acl> decoded);
 

@@ -16,7 +16,6 @@ constexpr std::string_view kTopicParameters =
 constexpr std::string_view kTopicChangeParameters =
     "partitions replicas segment_entries fsync retention_ms retention_bytes retention_records max_bytes_per_second "
     "configs dry_run";
-constexpr std::string_view kAclParameters = "user operation resource name prefixed host deny";
 
 constexpr Route kRoutes[] = {
     {"GET", "/healthz", get_health, kProbe, Action::kNone},
@@ -96,11 +95,13 @@ constexpr Route kRoutes[] = {
     {"PUT", "/v1/users/{user}", set_user, kFull, kLoginOnly, "password administrator bytes_per_second"},
     {"DELETE", "/v1/users/{user}", delete_user, kFull, Action::kAlterCluster},
     {"GET", "/v1/acls", list_acls, kStatus, Action::kDescribeCluster},
-    {"POST", "/v1/acls", change_acls, kFull, Action::kAlterCluster, kAclParameters},
-    {"DELETE", "/v1/acls", change_acls, kFull, Action::kAlterCluster, kAclParameters},
+    {"POST", "/v1/acls", change_acls, kFull, Action::kAlterCluster,
+     "user operation resource name prefixed host deny future_user"},
+    {"DELETE", "/v1/acls", change_acls, kFull, Action::kAlterCluster,
+     "user operation resource name prefixed host deny"},
     {"GET", "/v1/quotas", list_quotas, kStatus, kLoginOnly},
     {"PATCH", "/v1/quotas", set_quota, kFull, Action::kAlterClusterConfigs,
-     "user client_id ip producer_byte_rate consumer_byte_rate connection_creation_rate"},
+     "user client_id ip producer_byte_rate consumer_byte_rate connection_creation_rate dry_run"},
     {"GET", "/v1/acls/check", check_access, kStatus, Action::kDescribeCluster, "user operation resource name host"},
 };
 

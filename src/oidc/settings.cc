@@ -46,7 +46,7 @@ Status check_user_names(const Settings& settings) {
   if (lower_case(settings.user_prefix).starts_with(lower_case(metadata::kGroupPrefix))) {
     return wrong_setting("--oidc-user-prefix: ACLs name groups so");
   }
-  if (settings.user_prefix.starts_with("User:")) {
+  if (lower_case(settings.user_prefix).starts_with("user:")) {
     return wrong_setting("--oidc-user-prefix: leave out User:, which Kafka's tools put before every user");
   }
   if (metadata::provider_prefix_in(settings.user_prefix) != metadata::provider_prefix(settings.name)) {

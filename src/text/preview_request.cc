@@ -23,10 +23,14 @@ io::Flow<Result<admin::DeletionPreview>> preview(broker::Broker& broker, admin::
     WALRUS_CO_ASSIGN(auto deletions, co_await admin::deletions_by_promotion(call, promotion));
     co_return co_await broker::preview_deletions(broker.partition_reader(), call, std::move(deletions), broker.loop());
   }
+  if (request.verb == kGrant || request.verb == kRevoke) {
+    WALRUS_CO_TRY(co_await execute_user_request(call, request));
+    co_return co_await broker::preview_planned(broker.partition_reader(), call, broker.loop());
+  }
   if (request.verb != kCreate && request.verb != kAlter && request.verb != kDefaults && request.verb != kTrim &&
       request.verb != kDelete) {
     co_return fail(ErrorCode::kInvalidArgument,
-                   "PREVIEW takes CREATE, ALTER, DEFAULTS, TRIM, DELETE or MIRROR PROMOTE");
+                   "PREVIEW takes CREATE, ALTER, DEFAULTS, TRIM, DELETE, GRANT, REVOKE or MIRROR PROMOTE");
   }
   if (request.verb == kTrim && request.topic.ends_with("#0") && !call.metadata.view()->find_partition(request.topic)) {
     request.topic.remove_suffix(2);

@@ -61,7 +61,8 @@ Handled set_quota(Exchange& exchange) {
   if (!has_rate) {
     co_return fail(ErrorCode::kIncomplete, "give producer_byte_rate, consumer_byte_rate or connection_creation_rate");
   }
-  co_return co_await changed_by(exchange, admin::alter_quota(exchange.call(), std::move(change)));
+  WALRUS_CO_ASSIGN(const admin::Call call, call_or_dry_run(exchange));
+  co_return co_await changed_by(exchange, admin::alter_quota(call, std::move(change)));
 }
 
 }  // namespace walrus::http

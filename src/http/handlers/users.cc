@@ -105,8 +105,9 @@ Handled change_acls(Exchange& exchange) {
     if (grants) WALRUS_CO_TRY(admin::check_new_acl(acl));
     if (std::ranges::count(acls, acl) == 0) acls.push_back(acl);
   }
-  const auto change = grants ? admin::grant_acls : admin::revoke_acls;
-  co_return co_await changed_by(exchange, change(exchange.call(), std::move(acls)));
+  if (!grants) co_return co_await changed_by(exchange, admin::revoke_acls(exchange.call(), std::move(acls)));
+  WALRUS_CO_ASSIGN(const bool for_future_user, exchange.parameters.flag("future_user"));
+  co_return co_await changed_by(exchange, admin::grant_acls(exchange.call(), std::move(acls), for_future_user));
 }
 
 Handled check_access(Exchange& exchange) {

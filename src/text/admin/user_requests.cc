@@ -81,10 +81,12 @@ TextFlow change_acls(const admin::Call& call, const protocol::Request& request) 
   if (request.verb == Verb::kRevoke && request.payload.empty()) {
     co_return plain_ok(co_await admin::revoke_acls_of(call, user_named(request.name)));
   }
-  Result<std::vector<Acl>> acls = parse_acls(request.name, request.payload);
+  std::string_view rest = request.payload;
+  const bool for_future_user = request.verb == Verb::kGrant && protocol::take_word(rest) == "future_user=1";
+  Result<std::vector<Acl>> acls = parse_acls(request.name, for_future_user ? rest : request.payload);
   if (!acls) co_return reject(call, acls.error());
-  const auto change = request.verb == Verb::kGrant ? admin::grant_acls : admin::revoke_acls;
-  co_return plain_ok(co_await change(call, *std::move(acls)));
+  if (request.verb == Verb::kRevoke) co_return plain_ok(co_await admin::revoke_acls(call, *std::move(acls)));
+  co_return plain_ok(co_await admin::grant_acls(call, *std::move(acls), for_future_user));
 }
 
 }  // namespace
