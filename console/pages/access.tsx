@@ -9,6 +9,7 @@ import { byteRate } from "../ui/format";
 import { useRoute } from "../ui/route";
 import { ListFilter, PAGE_ROWS, Pager, Table } from "../ui/table";
 import { Amount, Failure, State, UserText } from "../ui/text";
+import { OpenAccessNote, shutsOut, ShutOutWarning } from "./open_access";
 import { Quotas } from "./quotas";
 
 const OPERATIONS = ["read", "write", "create", "delete", "alter", "describe", "describe_configs", "alter_configs", "idempotent_write", "all"];
@@ -60,14 +61,26 @@ function UserActions({ user }: { user: User }) {
   );
 }
 
-function AddAcl({ close }: { close: () => void }) {
+/** The node drops one such prefix. */
+const USER_TYPE = /^user:/i;
+
+/** A colon or an equals sign marks a token's user or group, or a certificate's subject. */
+function isUnknownUser(typed: string, users: User[]): boolean {
+  const name = typed.replace(USER_TYPE, "");
+  return !/^(\*|anonymous|)$|[:=]/i.test(name) && !users.some(({ user }) => user === name || user === typed);
+}
+
+function AddAcl({ users, close }: { users: User[]; close: () => void }) {
   const [fields, bind] = useFields({ user: "", operation: "read", resource: "topic", name: "", host: "" });
   const [prefixed, setPrefixed] = useState(false);
   const [deny, setDeny] = useState(false);
+  const [comesLater, setComesLater] = useState(false);
   const isNamed = fields.resource !== "cluster";
   const acl = withoutClusterName({ ...fields, prefixed: prefixed && isNamed, deny });
+  const isFuture = deny && comesLater;
   return (
-    <Dialog title="Add an ACL" verb="Add" call={{ method: "POST", url: api(["acls"], acl) }} cli={aclWords("add", acl)} close={close}>
+    <Dialog title="Add an ACL" verb="Add" call={{ method: "POST", url: api(["acls"], { ...acl, ...(isFuture && { future_user: true }) }) }}
+      cli={[...aclWords("add", acl), ...(isFuture ? ["--future-user"] : [])]} close={close}>
       <div className="fields">
         <Field label="User, or * for everybody"><input {...bind("user")} className="mono" required /></Field>
         <Field label="Operation"><select {...bind("operation")}>{options(OPERATIONS)}</select></Field>
@@ -77,17 +90,28 @@ function AddAcl({ close }: { close: () => void }) {
       <Field label="Only from this IP address"><input {...bind("host")} className="mono" placeholder="any" /></Field>
       {isNamed && <Check label="The name is a prefix" checked={prefixed} set={setPrefixed} />}
       <Check label="Deny: overrides every ACL that allows" checked={deny} set={setDeny} />
+      {deny && <Check label="Future user: the name cannot log in yet" checked={comesLater} set={setComesLater} />}
+      {isUnknownUser(fields.user, users) && !isFuture && (
+        <p className="warning">
+          There is no user <UserText text={fields.user} />. Check the spelling, unless a certificate or token has that name. A common name stands
+          for every certificate with it.
+        </p>
+      )}
     </Dialog>
   );
 }
 
-function RemoveAcl({ acl: listed }: { acl: Acl }) {
-  // The server drops one prefix User:, and would also remove the same ACL of the user without it.
-  const acl = listed.user.startsWith("User:") ? { ...listed, user: `User:${listed.user}` } : listed;
+function RemoveAcl({ acl: listed, users, all }: { acl: Acl; users: UserList; all: Acl[] }) {
+  const session = useSession();
+  // Without a second prefix, the node would also remove the same ACL of the user without it.
+  const acl = USER_TYPE.test(listed.user) ? { ...listed, user: `User:${listed.user}` } : listed;
+  const isLast = shutsOut(listed, users, all);
   return (
-    <Action label="Remove" className="danger" lacks={useSession().lacksAlterCluster} dialog={(close) => (
-      <Dialog title="Remove this ACL" verb="Remove" call={{ method: "DELETE", url: api(["acls"], acl) }}
-        cli={aclWords("remove", acl)} close={close} />
+    <Action label="Remove" className="danger" lacks={session.lacksAlterCluster} dialog={(close) => (
+      <Dialog title="Remove this ACL" verb="Remove" call={{ method: "DELETE", url: api(["acls"], acl) }} confirm={isLast ? listed.user : undefined}
+        cli={aclWords("remove", acl)} close={close}>
+        {isLast && <ShutOutWarning acl={listed} users={users} isLoggedIn={session.user !== null} />}
+      </Dialog>
     )} />
   );
 }
@@ -113,7 +137,8 @@ function Question() {
 export function AccessPage() {
   const { q = "", skip } = useRoute().query;
   const { data: users, error } = useResource<UserList>(api(["users"]));
-  const acls = useResource<AclList>(api(["acls"])).data?.acls.filter((acl) => acl.user.includes(q) || acl.name.includes(q))
+  const all = useResource<AclList>(api(["acls"])).data?.acls;
+  const acls = all?.filter((acl) => acl.user.includes(q) || acl.name.includes(q))
     .sort((one, other) => one.user.localeCompare(other.user));
   const lacks = useSession().lacksAlterCluster;
   const first = Number(skip) || 0;
@@ -123,7 +148,7 @@ export function AccessPage() {
       <div className="bar">
         <h1>Access</h1>
         <ListFilter label="Filter by user or name" />
-        {users.open_to_all && <State tone="warning">Everybody may do everything without a login</State>}
+        {all && <OpenAccessNote users={users} acls={all} />}
       </div>
       <Failure error={error} />
       <div className="bar section">
@@ -141,7 +166,7 @@ export function AccessPage() {
         ]} />
       <div className="bar section">
         <h2 className="grow">ACLs</h2>
-        <Action label="Add ACL" lacks={lacks} dialog={(close) => <AddAcl close={close} />} />
+        <Action label="Add ACL" lacks={lacks} dialog={(close) => <AddAcl users={users.users} close={close} />} />
       </div>
       <Table label="ACLs" rows={acls?.slice(first, first + PAGE_ROWS)} id={(acl) => JSON.stringify(acl)} empty="No ACL matches." columns={[
         { title: "User", cell: (acl) => <UserText text={acl.user} /> },
@@ -150,7 +175,7 @@ export function AccessPage() {
           <>{acl.resource}{acl.prefixed && "s with prefix"} <UserText text={acl.name} /></>) },
         { title: "From", only: "wide",
           cell: (acl) => (acl.host === "*" ? <span className="muted">any address</span> : <UserText text={acl.host} />) },
-        { title: "", width: 88, number: true, cell: (acl) => <RemoveAcl acl={acl} /> },
+        { title: "", width: 88, number: true, cell: (acl) => <RemoveAcl acl={acl} users={users} all={all ?? []} /> },
       ]} />
       <Pager total={acls?.length} />
       <h2>Check</h2>
