@@ -22,9 +22,6 @@
 namespace walrus::cli {
 namespace {
 
-// Unread bytes in the pipe are lost if its reader exits after other consumers have advanced the cursor.
-constexpr int kMaxUnreadBytes = 16 * 1024;
-
 class Consumer {
  public:
   Consumer(client::Connection& connection, const ReadingOptions& options)
@@ -32,13 +29,13 @@ class Consumer {
         options_(options),
         wanted_(options.max.value_or(std::numeric_limits<std::uint64_t>::max())),
         progress_(options.summary),
-        output_(stop_, kMaxUnreadBytes),
+        output_(stop_),
         lines_(connection, options.topic, options.lines) {}
 
   ExitStatus run() {
     while (!finished()) {
       take();
-      progress_.update(output_.written(), output_.written_bytes());
+      progress_.update(output_.taken(), output_.taken_bytes());
       if (at_end_ && !finished()) pause();
     }
     progress_.clear();
@@ -71,7 +68,7 @@ class Consumer {
       described_at_ = std::chrono::steady_clock::now();
       if (finished()) return;
     }
-    const std::uint64_t requested = std::min<std::uint64_t>(window_, wanted_ - taken_);
+    const std::uint64_t requested = std::min<std::uint64_t>({window_, output_.batch_size(), wanted_ - taken_});
     const std::string partition = client::partition_name(options_.topic, partition_);
     const auto reply = connection_.call(fmt::format("READ {} {} max={}", partition, kSharedGroup, requested));
     if (!reply) return lose_connection(reply.error(), requested);
@@ -91,7 +88,7 @@ class Consumer {
     for (const client::Record& record : *records) {
       output_.add(lines_.line_of(record, partition_, partitions_).value_or(""), record.offset, partition_);
     }
-    output_.flush();  // before more is consumed
+    output_.await_reader();  // before more is consumed
     taken_ += records->size();
     next_ = records->next_offset();
     pause_.reset();

@@ -9,6 +9,7 @@
 
 #include "base/limits.h"
 #include "cli/console.h"
+#include "cli/consumed_reply.h"
 #include "cli/progress.h"
 #include "client/answer.h"
 #include "protocol/words.h"
@@ -122,7 +123,7 @@ ExitStatus run_get(client::Connection& connection, const std::string& topic) {
   if (!stdout_has_reader()) return ExitStatus::kReaderGone;
   auto record = connection.get(topic);
   if (!record) return report(record.error(), RequestKind::kRead, topic);
-  return print_reply(*record ? std::move(**record) : "EMPTY");
+  return *record ? print_got(connection, topic, **record, **record) : print_reply("EMPTY");
 }
 
 ExitStatus run_state(client::Connection& connection, const std::string& topic) {

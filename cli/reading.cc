@@ -69,10 +69,10 @@ class Reading {
     partition_ = 0;
     const auto request = [this] {
       return fmt::format("READ {} {} max={} commit=none{}", partition_name(), protocol::name_word(options_.group),
-                         wanted(), wait());
+                         std::min(wanted(), output_.batch_size()), wait());
     };
-    ExitStatus status = run(request, [this](const client::Records& got) { return commit(got.next_offset()); });
-    if (output_.closed()) status = rewind_unprinted(status);
+    const ExitStatus status = run(request, [this](const client::Records& got) { return commit(got.next_offset()); });
+    if (output_.closed()) commit_what_was_taken();
     const OrderedJson error = failure_.empty() ? OrderedJson() : OrderedJson(failure_);
     print_consumed(progress_, output_, unprinted_, options_.topic,
                    {{"interrupted", stop_.requested()}, {"error", error}});
@@ -83,9 +83,8 @@ class Reading {
   /// Where the reader is in one partition.
   struct Position {
     std::string fetch_from{};
-    std::uint64_t next = 0;                    // tail: the next offset, once it is known
-    std::optional<std::uint64_t> stop_at{};    // the end of the partition when tail began
-    std::optional<std::uint64_t> committed{};  // the last offset that this reader has committed
+    std::uint64_t next = 0;                  // tail: the next offset, once it is known
+    std::optional<std::uint64_t> stop_at{};  // the end of the partition when tail began
   };
 
   Position& position() { return positions_[partition_]; }
@@ -269,8 +268,7 @@ class Reading {
         continue;
       }
       idle = 0;
-      write(*got);
-      if (output_.error() != 0) return status_of_end();
+      if (!write(*got)) return status_of_end();
       while (!written(*got)) {
         if (output_.closed()) return status_of_end();
         if (stop_.requested() || !pause_if_retriable(error_)) return give_up(error_);
@@ -304,7 +302,9 @@ class Reading {
     return true;
   }
 
-  void write(const client::Records& got) {
+  /// False if the output has ended. A group's records must also be taken by the reader.
+  bool write(const client::Records& got) {
+    taken_before_page_ = output_.taken();
     for (const client::Record& record : got) {
       if (has_all() || record.offset >= position().stop_at.value_or(UINT64_MAX)) break;
       const auto line = lines_.line_of(record, partition_, static_cast<std::uint32_t>(positions_.size()));
@@ -312,7 +312,9 @@ class Reading {
       output_.add(*line, record.offset, partition_);
       ++taken_;
     }
+    if (!options_.group.empty()) return output_.await_reader();
     output_.flush();
+    return output_.error() == 0;
   }
 
   /// The exit status when the command ends before its work is done.
@@ -329,11 +331,10 @@ class Reading {
     const auto committed =
         ask(connection_, fmt::format("COMMIT {} {} {}", partition_name(), protocol::name_word(options_.group), next));
     if (!committed) error_ = committed.error();
-    if (committed) position().committed = next;
     return committed.has_value();
   }
 
-  ExitStatus rewind_unprinted(ExitStatus status);
+  void commit_what_was_taken();
 
   client::Connection& connection_;
   const ReadingOptions& options_;
@@ -346,8 +347,9 @@ class Reading {
   std::string topic_id_;
   std::chrono::steady_clock::time_point described_at_;
   client::Error error_{};
-  std::string failure_;  // why the command ended
-  std::uint64_t taken_ = 0;
+  std::string failure_;                  // why the command ended
+  std::uint64_t taken_ = 0;              // from the topic
+  std::uint64_t taken_before_page_ = 0;  // by the reader of stdout
   Unprinted unprinted_;
   bool reached_ = false;  // the server has answered once
   bool broken_ = false;
@@ -355,24 +357,14 @@ class Reading {
   bool has_gaps_ = false;  // a FETCH has skipped offsets, so the server is new enough for gaps=1
 };
 
-/// Moves the group, forward or back, to the first record that the reader of stdout has not read.
-ExitStatus Reading::rewind_unprinted(ExitStatus status) {
+/// Only the last page can have records that the reader of stdout has not taken.
+void Reading::commit_what_was_taken() {
   const auto ranges = output_.unread_ranges();
-  if (ranges.empty()) return status;
-  std::vector<OffsetRange> committed;
-  for (partition_ = 0; partition_ < positions_.size(); ++partition_) {
-    const auto own = std::ranges::find(ranges, partition_, &OffsetRange::partition);
-    if (own == ranges.end()) continue;
-    if (position().committed && own->first < *position().committed) {
-      std::ranges::copy_if(ranges, std::back_inserter(committed),
-                           [this](const OffsetRange& range) { return range.partition == partition_; });
-    } else if (output_.written() > 0 && position().committed != own->first && !commit(own->first)) {
-      print_error(error_.text + "; the last records come again");
-    }
+  if (ranges.empty()) return;
+  unprinted_ = {.rewound = records_in(ranges), .next = ranges.front().first, .one_partition = positions_.size() == 1};
+  if (output_.taken() > taken_before_page_ && !commit(ranges.front().first)) {
+    print_error(error_.text + "; the last records come again");
   }
-  if (!committed.empty()) unprinted_ = rewind(connection_, options_.topic, options_.group, committed);
-  if (!unprinted_.lost.empty()) return ExitStatus::kRefused;
-  return status == ExitStatus::kOk ? status_of_end() : status;
 }
 
 }  // namespace

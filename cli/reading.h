@@ -1,10 +1,10 @@
 // walrus-cli tail, and consume --group: write records to stdout, each with a newline, from a given position or from
 // the position of a group. The partitions of a topic are read in turn; tail shows the last records of each.
 //
-// tail moves no cursor. consume --group commits the records that it has written. If it is interrupted, the next one
-// starts with the first record that was not written; it may repeat the last records, and never skips one. With follow
-// both wait for new records at the server, take up new partitions, and reconnect when the connection breaks. Main
-// thread.
+// tail moves no cursor. consume --group commits the records that the reader of stdout has taken. If it is interrupted,
+// the next one starts with the first record that was not taken; it may repeat the last records, and never skips one.
+// With follow both wait for new records at the server, take up new partitions, and reconnect when the connection
+// breaks. Main thread.
 #pragma once
 
 #include <chrono>

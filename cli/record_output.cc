@@ -1,16 +1,16 @@
 #include "cli/record_output.h"
 
 #include <sys/epoll.h>
-#include <sys/ioctl.h>
-#include <sys/stat.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <climits>
-#include <fcntl.h>
+#include <ctime>
 #include <iterator>
+#include <optional>
 #include <poll.h>
 #include <unistd.h>
+#include <utility>
 
 #include "cli/console.h"
 
@@ -18,7 +18,10 @@ namespace walrus::cli {
 namespace {
 
 constexpr std::size_t kFlushBytes = 256 * 1024;
-constexpr int kTimeoutAfterStopMs = 1'000;
+constexpr auto kTimeoutAfterStop = std::chrono::milliseconds(1'000);
+/// A batch grows until the reader needs this long for it. Each batch costs a request or two.
+constexpr auto kBatchTime = std::chrono::milliseconds(200);
+constexpr auto kLongestSleep = std::chrono::milliseconds(20);
 
 /// A descriptor that becomes readable when stdout's reader exits. It ignores input from a terminal or a socket.
 int watch_for_hangup() {
@@ -29,18 +32,9 @@ int watch_for_hangup() {
   return -1;
 }
 
-std::size_t pipe_bytes(int wanted) {
-  struct stat status{};
-  if (::fstat(STDOUT_FILENO, &status) != 0 || !S_ISFIFO(status.st_mode)) return 0;
-  const int size = ::fcntl(STDOUT_FILENO, F_GETPIPE_SZ);
-  const int less = wanted > 0 && wanted < size ? ::fcntl(STDOUT_FILENO, F_SETPIPE_SZ, wanted) : -1;
-  return static_cast<std::size_t>(std::max(less > 0 ? less : size, 0));
-}
-
 }  // namespace
 
-RecordOutput::RecordOutput(const StopSignal& stop, int max_unread)
-    : stop_(stop), hangup_(watch_for_hangup()), pipe_bytes_(pipe_bytes(max_unread)) {}
+RecordOutput::RecordOutput(const StopSignal& stop) : stop_(stop), hangup_(watch_for_hangup()) {}
 
 RecordOutput::~RecordOutput() {
   if (hangup_ >= 0) ::close(hangup_);
@@ -49,7 +43,7 @@ RecordOutput::~RecordOutput() {
 void RecordOutput::add(std::string_view record, std::uint64_t offset, std::uint32_t partition) {
   added_end_ += record.size() + 1;
   entries_.push_back({.end = added_end_, .offset = offset, .bytes = record.size(), .partition = partition});
-  ++unwritten_;
+  if (batch_records_++ == 0) batch_began_ = Clock::now();
   if (error_ != 0) return;
   buffer_.append(record).append(1, '\n');
   if (buffer_.size() >= kFlushBytes) flush();
@@ -57,7 +51,7 @@ void RecordOutput::add(std::string_view record, std::uint64_t offset, std::uint3
 
 bool RecordOutput::reader_goes_on() const {
   pollfd output{STDOUT_FILENO, POLLOUT, 0};
-  return ::poll(&output, 1, kTimeoutAfterStopMs) != 0;
+  return ::poll(&output, 1, kTimeoutAfterStop.count()) != 0;
 }
 
 std::size_t RecordOutput::at_once(std::size_t unsent) const {
@@ -81,46 +75,67 @@ void RecordOutput::flush() {
     if (taken >= 0) {
       done += static_cast<std::size_t>(taken);
     } else if (!should_retry_stdout()) {
-      error = errno;
+      error = errno == ECONNRESET ? EPIPE : errno;
     }
   }
-  sent_end_ += done;
   buffer_.clear();
-  count_written();
-  if (error != 0 && error_ == 0) fail(error);
-}
-
-void RecordOutput::count_written() {
-  for (; unwritten_ > 0 && (entries_.end() - static_cast<std::ptrdiff_t>(unwritten_))->end <= sent_end_; --unwritten_) {
-    ++written_;
-    written_bytes_ += (entries_.end() - static_cast<std::ptrdiff_t>(unwritten_))->bytes;
-  }
-  while (entries_.size() > unwritten_ && entries_.front().end + pipe_bytes_ <= sent_end_) entries_.pop_front();
-}
-
-void RecordOutput::fail(int error) {
   error_ = error;
-  int unread = 0;
-  // A pipe without a reader keeps its unread bytes. If some are from other writers, more records count as unread.
-  if (error != EPIPE || pipe_bytes_ == 0 || ::ioctl(STDOUT_FILENO, FIONREAD, &unread) != 0) return;
-  const std::uint64_t read_end = sent_end_ - std::min(sent_end_, static_cast<std::uint64_t>(unread));
-  for (; unwritten_ < entries_.size(); ++unwritten_) {
-    const Entry& last = entries_[entries_.size() - unwritten_ - 1];
-    if (last.end <= read_end) break;
-    --written_;
-    written_bytes_ -= last.bytes;
+  if (done == 0) return;
+  sent_end_ += done;
+  ahead_ = last_backlog_ = UINT64_MAX;
+  count_taken();
+}
+
+bool RecordOutput::count_taken() {
+  const std::optional<std::uint64_t> backlog = backlog_.bytes(error_ != 0 && error_ != ETIMEDOUT);
+  if (!backlog) return false;
+  // Other writers may keep the backlog from ever being empty, but each decrease is at the front.
+  const std::uint64_t decrease = last_backlog_ - std::min(last_backlog_, *backlog);
+  last_backlog_ = *backlog;
+  ahead_ -= std::min(ahead_, decrease);
+  taken_end_ = std::max(taken_end_, sent_end_ - std::min(sent_end_, ahead_));
+  for (; !entries_.empty() && entries_.front().end <= taken_end_; entries_.pop_front()) {
+    ++taken_;
+    taken_bytes_ += entries_.front().bytes;
   }
+  return decrease > 0;
+}
+
+/// Ends early when the reader exits.
+void RecordOutput::sleep_for(Clock::duration time) const {
+  const timespec timeout{.tv_sec = 0, .tv_nsec = std::chrono::nanoseconds(time).count()};
+  pollfd output{STDOUT_FILENO, 0, 0};
+  ::ppoll(&output, 1, &timeout, nullptr);
+}
+
+bool RecordOutput::await_reader() {
+  flush();
+  const Clock::time_point began = Clock::now();
+  // No event says that a pipe or socket has become empty. Sleeping a part of the time so far adds little to it.
+  for (Clock::time_point progressed = began; !entries_.empty() && !closed();) {
+    sleep_for(std::min<Clock::duration>((Clock::now() - began) / 8, kLongestSleep));
+    if (count_taken() || !stop_.requested()) progressed = Clock::now();
+    if (Clock::now() - progressed > kTimeoutAfterStop) error_ = ETIMEDOUT;
+  }
+  if (const std::uint64_t records = std::exchange(batch_records_, 0); records > 0) {
+    const Clock::duration time = Clock::now() - batch_began_;
+    batch_size_ = time < kBatchTime ? std::max(batch_size_, 2 * records)
+                                    : std::max<std::uint64_t>(1, records * kBatchTime / time);
+  }
+  return entries_.empty();
 }
 
 bool RecordOutput::closed() {
-  if (error_ == 0 && !stdout_has_reader()) fail(EPIPE);
+  if (error_ == 0 && !stdout_has_reader()) {
+    count_taken();
+    error_ = EPIPE;
+  }
   return error_ != 0;
 }
 
 std::vector<OffsetRange> RecordOutput::unread_ranges() const {
   std::vector<OffsetRange> ranges;
-  for (std::size_t i = entries_.size() - unwritten_; i < entries_.size(); ++i) {
-    const Entry& entry = entries_[i];
+  for (const Entry& entry : entries_) {
     const bool goes_on =
         !ranges.empty() && ranges.back().end == entry.offset && ranges.back().partition == entry.partition;
     if (!goes_on) ranges.push_back({.first = entry.offset, .end = entry.offset, .partition = entry.partition});

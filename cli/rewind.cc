@@ -22,12 +22,6 @@ namespace {
 constexpr int kAttempts = 15;
 constexpr auto kPauseBetweenAttempts = std::chrono::milliseconds(200);
 
-std::uint64_t records_in(const std::vector<OffsetRange>& ranges) {
-  std::uint64_t records = 0;
-  for (const OffsetRange& range : ranges) records += range.end - range.first;
-  return records;
-}
-
 /// The offset that the group reads next.
 client::Result<std::uint64_t> position_of(client::Connection& connection, const std::string& topic,
                                           const std::string& group) {
@@ -98,8 +92,9 @@ Unprinted rewind_partition(client::Connection& connection, const std::string& pa
   }
 }
 
-/// One or two lines for people; empty when nothing was rewound or lost.
-std::string text_of(const Unprinted& unprinted, const std::string& topic) {
+}  // namespace
+
+std::string unprinted_text(const Unprinted& unprinted, const std::string& topic) {
   std::string text;
   if (unprinted.rewound > 0) {
     text +=
@@ -124,7 +119,11 @@ std::string text_of(const Unprinted& unprinted, const std::string& topic) {
   return text;
 }
 
-}  // namespace
+std::uint64_t records_in(const std::vector<OffsetRange>& ranges) {
+  std::uint64_t records = 0;
+  for (const OffsetRange& range : ranges) records += range.end - range.first;
+  return records;
+}
 
 Unprinted rewind(client::Connection& connection, const std::string& topic, const std::string& group,
                  const std::vector<OffsetRange>& ranges) {
@@ -141,15 +140,31 @@ Unprinted rewind(client::Connection& connection, const std::string& topic, const
   return all;
 }
 
+std::vector<OffsetRange> find_last_got(client::Connection& connection, const std::string& topic,
+                                       std::string_view value) {
+  std::vector<OffsetRange> found;
+  const std::uint32_t partitions = count_partitions(connection, topic).value_or(1);
+  for (std::uint32_t index = 0; index < partitions; ++index) {
+    const std::string partition = client::partition_name(topic, index);
+    const std::uint64_t next = position_of(connection, partition, kSharedGroup).value_or(0);
+    if (next == 0) continue;
+    const auto page = client::records_of(connection.call(fmt::format("FETCH {} {} max=1", partition, next - 1)));
+    if (page && !page->empty() && (*page)[0].offset < next && (*page)[0].value == value) {
+      found.push_back({.first = next - 1, .end = next, .partition = index});
+    }
+  }
+  return found;
+}
+
 void print_consumed(const Progress& progress, const RecordOutput& output, const Unprinted& unprinted,
                     const std::string& topic, const nlohmann::ordered_json& last_fields) {
   if (progress.style() != Progress::Style::kJson) {
     const bool plain = progress.style() == Progress::Style::kPlain;
-    if (plain) print_stderr("{}\n", rate_text(output.written(), output.written_bytes(), progress.seconds()));
-    if (plain || !unprinted.lost.empty()) print_stderr("{}", text_of(unprinted, topic));
+    if (plain) print_stderr("{}\n", rate_text(output.taken(), output.taken_bytes(), progress.seconds()));
+    if (plain || !unprinted.lost.empty()) print_stderr("{}", unprinted_text(unprinted, topic));
     return;
   }
-  nlohmann::ordered_json summary = rate_json(output.written(), output.written_bytes(), progress.seconds());
+  nlohmann::ordered_json summary = rate_json(output.taken(), output.taken_bytes(), progress.seconds());
   summary["given_back"] = unprinted.rewound;
   summary["taken_not_written"] = records_in(unprinted.lost);
   summary["lost"] = nlohmann::ordered_json::array();

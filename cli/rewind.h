@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cli/progress.h"
@@ -29,10 +30,19 @@ struct Unprinted {
   std::string reason{};             ///< why the lost records will not be redelivered
 };
 
+std::uint64_t records_in(const std::vector<OffsetRange>& ranges);
+
 /// REQUIRES: `ranges` are in the order in which they were consumed.
 Unprinted rewind(client::Connection& connection, const std::string& topic, const std::string& group,
                  const std::vector<OffsetRange>& ranges);
 
+/// GET does not tell the place of its record. This finds the records with its value that lie just before the shared
+/// cursor, in any partition. None if others have read on.
+std::vector<OffsetRange> find_last_got(client::Connection& connection, const std::string& topic,
+                                       std::string_view value);
+
+/// One or two lines for people; empty when nothing was rewound or lost.
+std::string unprinted_text(const Unprinted& unprinted, const std::string& topic);
 /// Prints the summary of consume on stderr; lost records are named in every style. `last_fields` is a JSON object.
 void print_consumed(const Progress& progress, const RecordOutput& output, const Unprinted& unprinted,
                     const std::string& topic, const nlohmann::ordered_json& last_fields);

@@ -1,10 +1,8 @@
 """tail and consume with --follow, while the topic changes and when their reader exits (docs/reference/cli.md)."""
 
-import fcntl
+import os
 import signal
-import struct
 import subprocess
-import termios
 
 from confluent_kafka import Producer
 
@@ -56,8 +54,8 @@ class Readers(RecordCase):
             reader = subprocess.Popen([WALRUS_CLI, "--addr", f"127.0.0.1:{self.one.port}", "consume", "t", "-f", *group],
                                       stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env={"HOME": self.folder})
             self.addCleanup(reader.kill)
-            until(lambda: struct.unpack("i", fcntl.ioctl(reader.stdout, termios.FIONREAD, bytes(4)))[0] == 4 * len(values), "a full pipe")
+            read = [os.read(reader.stdout.fileno(), 4).decode().strip() for _ in range(4)]  # the first of a batch across transactions
             reader.stdout.close()
             with reader.stderr:
                 self.assertEqual(reader.wait(30), 141, reader.stderr.read())
-            self.assertCountEqual(self.lines("consume", "t", *group), values)
+            self.assertCountEqual(read + self.lines("consume", "t", *group), values)

@@ -118,14 +118,13 @@ TEST_F(ClosedReader, AStopDoesNotWaitForAReaderThatTakesNothing) {
   log_.add(std::vector<std::string>(1'000, record));
   Program program(with_address({"consume", "logs"}));
   EXPECT_EQ(program.read(2'000), record + "\n");
-  while (log_.place_of("_shared") < 15) {  // more than the pipe holds
+  while (log_.place_of("_shared") < 2) {  // more than the reader takes
   }
   program.signal(SIGTERM);
   ASSERT_TRUE(program.wait_for_error("again, from offset"));
   const Outcome outcome = program.finish();
   EXPECT_EQ(outcome.status, 130);
-  // What lies in the pipe still belongs to the reader.
-  EXPECT_EQ(1 + outcome.out.size() / 2'000, log_.place_of("_shared"));
+  EXPECT_EQ(log_.place_of("_shared"), 1U);
 }
 
 TEST_F(ClosedReader, AGetIsNotAskedForWhenNobodyReads) {
