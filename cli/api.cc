@@ -59,8 +59,9 @@ client::Result<OrderedJson> get_all_pages(client::Connection& connection, const 
   }
 }
 
-client::Result<OrderedJson> ask_json(client::Connection& connection, const std::string& request) {
-  return json_in(ask(connection, request));
+client::Result<OrderedJson> ask_json(client::Connection& connection, const std::string& request,
+                                     std::chrono::milliseconds wait) {
+  return json_in(ask(connection, request, wait));
 }
 
 std::optional<PartitionName> partition_named(client::Connection& connection, std::string_view name) {

@@ -25,7 +25,8 @@ client::Result<OrderedJson> call_api(client::Connection& connection, std::string
 /// The response to a GET, with the rows of all pages in its member `list`.
 client::Result<OrderedJson> get_all_pages(client::Connection& connection, const std::string& path, const char* list);
 /// The reply to a request of the text protocol that has JSON.
-client::Result<OrderedJson> ask_json(client::Connection& connection, const std::string& request);
+client::Result<OrderedJson> ask_json(client::Connection& connection, const std::string& request,
+                                     std::chrono::milliseconds wait = {});
 
 /// Takes `logs#3` or `logs#0` apart. Nothing for any other name, and if a topic has that very name.
 std::optional<PartitionName> partition_named(client::Connection& connection, std::string_view name);

@@ -64,10 +64,10 @@ io::Flow<Result<ExitStatus>> print_checkpoints(object_store::Bucket& bucket, boo
     }
     WALRUS_CO_ASSIGN(const auto holds, co_await bucket.list(backup::holds_of(timeline)));
     for (const std::string& hold : holds) {
-      notes += fmt::format("{} is still needed by {}.\n", name, hold.substr(hold.rfind('/') + 1));
+      notes += fmt::format("{} is still needed by {}.\n", name, printable(hold.substr(hold.rfind('/') + 1)));
     }
   }
-  co_return as_json ? print_checkpoint_json(rows, notes) : print_text(table_text(rows) + printable(notes));
+  co_return as_json ? print_checkpoint_json(rows, notes) : print_text(table_text(rows) + notes);
 }
 
 io::Flow<Result<ExitStatus>> print_check(object_store::Bucket& bucket, backup::CheckOptions options, bool as_json) {
@@ -77,8 +77,8 @@ io::Flow<Result<ExitStatus>> print_check(object_store::Bucket& bucket, backup::C
   if (report.unneeded > 0) {
     text += fmt::format("{} more objects are newer than these checkpoints, or wait for a sweep.\n", report.unneeded);
   }
-  for (const std::string& key : report.unknown) text += "Not written by Walrus: " + key + "\n";
-  for (const std::string& fault : report.faults) text += "! " + fault + "\n";
+  for (const std::string& key : report.unknown) text += "Not written by Walrus: " + printable(key) + "\n";
+  for (const std::string& fault : report.faults) text += "! " + printable(fault) + "\n";
   if (report.faults.empty()) {
     text += options.quick ? "No object is missing.\n" : "Each of these checkpoints can be restored.\n";
   }
@@ -89,7 +89,7 @@ io::Flow<Result<ExitStatus>> print_check(object_store::Bucket& bucket, backup::C
                           backup::time_text(name.time_ms));
     }
   }
-  const ExitStatus printed = as_json ? print_check_json(report) : print_text(printable(text));
+  const ExitStatus printed = as_json ? print_check_json(report) : print_text(text);
   co_return report.faults.empty() ? printed : ExitStatus::kRefused;
 }
 

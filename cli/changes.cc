@@ -29,16 +29,18 @@ std::vector<Change::Value> differences(const Values& before, const Values& after
 }
 
 std::string change_text(const Change& change, bool is_planned) {
-  std::string text =
-      fmt::format("{}{} {}\n", kChangeVerbs.at(std::to_underlying(change.kind)), is_planned ? "" : "d", change.subject);
+  std::string text = fmt::format("{}{} {}\n", kChangeVerbs.at(std::to_underlying(change.kind)), is_planned ? "" : "d",
+                                 printable(change.subject));
   for (const auto& [name, before, after, by_default] : change.values) {
     const std::string unset = by_default.empty() ? "not set" : "default " + with_meaning(name, by_default);
-    const auto shown = [&](const std::string& value) { return value.empty() ? unset : with_meaning(name, value); };
+    const auto shown = [&](const std::string& value) {
+      return printable(value.empty() ? unset : with_meaning(name, value));
+    };
     text += change.kind == Change::Kind::kChanged
-                ? fmt::format("  {}: {} -> {}\n", name, shown(before), shown(after))
-                : fmt::format("  {}: {}\n", name, shown(after.empty() ? before : after));
+                ? fmt::format("  {}: {} -> {}\n", printable(name), shown(before), shown(after))
+                : fmt::format("  {}: {}\n", printable(name), shown(after.empty() ? before : after));
   }
-  return printable(text);
+  return text;
 }
 
 OrderedJson change_json(const Change& change) {
@@ -59,7 +61,7 @@ ExitStatus print_changes(std::span<const Change> changes, bool as_json, std::str
     for (const Change& change : changes) list.push_back(change_json(change));
     return print_json({{"changes", std::move(list)}});
   }
-  std::string text = changes.empty() ? printable(fmt::format("nothing was changed: {}\n", why_none)) : "";
+  std::string text = changes.empty() ? fmt::format("nothing was changed: {}\n", printable(why_none)) : "";
   for (const Change& change : changes) text += change_text(change);
   if (reply.empty()) return print_text(text);
   print_stderr("{}", text);

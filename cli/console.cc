@@ -39,9 +39,9 @@ bool should_retry_io(int descriptor, short event) {
 
 void print_line(std::string_view line) {
   if (colour_on_stderr()) {
-    print_stderr("\x1b[31m{}\x1b[0m\n", line);
+    print_stderr("\x1b[31m{}\x1b[0m\n", printable_lines(line));
   } else {
-    print_stderr("{}\n", line);
+    print_stderr("{}\n", printable_lines(line));
   }
 }
 
@@ -94,9 +94,21 @@ std::string unknown_outcome(RequestKind kind, std::string_view topic) {
 /// The bytes of the first character; 0 if it is a control character, or not UTF-8.
 std::size_t printable_length(std::string_view bytes) {
   const auto first = static_cast<unsigned char>(bytes.front());
-  if (first < 0x80) return (first >= 0x20 && first != 0x7f) || first == '\n' || first == '\t' ? 1 : 0;
+  if (first < 0x80) return first >= 0x20 && first != 0x7f ? 1 : 0;
   const std::string_view character = bytes.substr(0, first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4);
   return is_utf8(character) && character >= "\u00a0" ? character.size() : 0;
+}
+
+std::string escaped_except(std::string_view bytes, std::string_view kept) {
+  std::string shown;
+  shown.reserve(bytes.size());
+  while (!bytes.empty()) {
+    const std::size_t length = kept.contains(bytes.front()) ? 1 : printable_length(bytes);
+    shown += bytes.substr(0, length);
+    if (length == 0) shown += fmt::format("\\x{:02x}", static_cast<unsigned char>(bytes.front()));
+    bytes.remove_prefix(std::max<std::size_t>(length, 1));
+  }
+  return shown;
 }
 
 }  // namespace
@@ -107,9 +119,9 @@ std::string explain(const client::Error& error, RequestKind kind, std::string_vi
   const bool from_server = error.kind == client::ErrorKind::kServer || error.text.starts_with("outcome unknown");
   if (from_server) {
     const std::string advice = advice_for(error, kind, topic);
-    return "ERR " + in_command_words(error.text) + (advice.empty() ? "" : "\n" + advice);
+    return "ERR " + printable(in_command_words(error.text)) + (advice.empty() ? "" : "\n" + advice);
   }
-  std::string text = "walrus-cli: " + error.text + ".";
+  std::string text = "walrus-cli: " + printable(error.text) + ".";
   switch (error.kind) {
     case client::ErrorKind::kCannotConnect:
       if (error.text.contains("wrong port")) return text;
@@ -185,16 +197,7 @@ bool stdout_has_reader() {
 bool should_retry_stdout() { return should_retry_io(STDOUT_FILENO, POLLOUT); }
 bool should_retry_stdin() { return should_retry_io(STDIN_FILENO, POLLIN); }
 
-std::string printable(std::string_view bytes) {
-  std::string shown;
-  shown.reserve(bytes.size());
-  while (!bytes.empty()) {
-    const std::size_t length = printable_length(bytes);
-    shown += bytes.substr(0, length);
-    if (length == 0) shown += fmt::format("\\x{:02x}", static_cast<unsigned char>(bytes.front()));
-    bytes.remove_prefix(std::max<std::size_t>(length, 1));
-  }
-  return shown;
-}
+std::string printable(std::string_view bytes) { return escaped_except(bytes, ""); }
+std::string printable_lines(std::string_view bytes) { return escaped_except(bytes, "\n\t"); }
 
 }  // namespace walrus::cli

@@ -38,8 +38,10 @@ bool should_retry_stdout();
 /// Whether a failed read from stdin should be tried again. Waits while a non-blocking stdin is empty.
 bool should_retry_stdin();
 
-/// `bytes` with control characters, except newline and tab, and with all that is not UTF-8 as \xNN, so that stored
-/// records cannot control the terminal.
+/// `bytes` with control characters and all that is not UTF-8 as \xNN, so that a name can neither control the terminal
+/// nor begin a line or a column.
 std::string printable(std::string_view bytes);
+/// Keeps newlines and tabs: for records, and for text whose names have gone through printable().
+std::string printable_lines(std::string_view bytes);
 
 }  // namespace walrus::cli

@@ -27,7 +27,7 @@ constexpr auto kCountingTime = std::chrono::seconds(45);
 
 std::string topic_loss_text(const nlohmann::json& topic) {
   const auto count = [](const nlohmann::json& in, const char* name) { return in.value(name, std::uint64_t{0}); };
-  const std::string name = topic.value("name", "");
+  const std::string name = printable(topic.value("name", ""));
   std::string text;
   if (count(topic, "records") == 1 && count(topic, "of_records") == 1 && ::isatty(STDOUT_FILENO) == 1) {
     text += name + ": its only record is deleted.\n";
@@ -36,7 +36,7 @@ std::string topic_loss_text(const nlohmann::json& topic) {
                         with_commas(count(topic, "of_records")));
   }
   for (const nlohmann::json& group : topic.value("groups", nlohmann::json::array())) {
-    text += fmt::format("  The group {} has not read {} of them.\n", group.value("name", ""),
+    text += fmt::format("  The group {} has not read {} of them.\n", printable(group.value("name", "")),
                         with_commas(count(group, "unread")));
   }
   if (topic.value("has_more_groups", false)) {
@@ -87,9 +87,9 @@ std::string preview_text(const std::string& json) {
     text += "The cluster has no backup, so this cannot be undone.\n";
   }
   if (const std::string warning = preview.value("backup_warning", ""); !text.empty() && !warning.empty()) {
-    text += warning + "\n";
+    text += printable(warning) + "\n";
   }
-  return printable(text);
+  return text;
 }
 
 ExitStatus print_preview(const std::string& json, bool as_json) {
@@ -98,17 +98,29 @@ ExitStatus print_preview(const std::string& json, bool as_json) {
   return print_text(text.empty() ? "This deletes none of the present records.\n" : text);
 }
 
+client::Result<OrderedJson> preview_json(client::Connection& connection, const std::string& request) {
+  return ask_json(connection, "PREVIEW " + request, kCountingTime);
+}
+
 client::Result<std::string> preview_request(client::Connection& connection, const std::string& request) {
   const auto reply = ask(connection, "PREVIEW " + request, kCountingTime);
   if (reply) return preview_text(*reply) + note_on_age(request, *reply);
   if (reply.error().kind == client::ErrorKind::kServer && !client::is_transient(reply.error().text)) return reply;
-  return fmt::format("What this deletes is unknown: {}.\n", reply.error().text);
+  return fmt::format("What this deletes is unknown: {}.\n", printable(reply.error().text));
 }
 
 bool announce_deletions(client::Connection& connection, const std::string& request) {
   const std::string text = preview_request(connection, request).value_or("");
   print_stderr("{}", text);
   return !text.empty();
+}
+
+std::string with_fixed_end(client::Connection& connection, const std::string& request) {
+  std::string_view words = request;
+  if (protocol::take_word(words) != "TRIM") return request;
+  const OrderedJson preview = preview_json(connection, request).value_or(OrderedJson());
+  if (!preview.contains("before")) return request;
+  return fmt::format("TRIM {} {}", protocol::take_word(words), preview.at("before").dump());
 }
 
 std::optional<ExitStatus> confirm_deletions(client::Connection& connection, const std::string& request,

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "cli/api.h"
 #include "cli/exit_status.h"
 #include "walrus/client/connection.h"
 
@@ -24,10 +25,16 @@ void add_preview_flags(CLI::App& command, PreviewOptions& options);
 std::string preview_text(const std::string& json);
 /// The result of a dry run.
 ExitStatus print_preview(const std::string& json, bool as_json);
+/// The reply to PREVIEW.
+client::Result<OrderedJson> preview_json(client::Connection& connection, const std::string& request);
 /// What `request` would delete; empty if nothing. An error if it will be refused.
 client::Result<std::string> preview_request(client::Connection& connection, const std::string& request);
 /// Prints that on stderr. False if it deletes nothing, or will be refused.
 bool announce_deletions(client::Connection& connection, const std::string& request);
+
+/// A TRIM with the offset at which it would end now, so that it spares a segment that is sealed after its preview.
+/// Other requests stay as they are.
+std::string with_fixed_end(client::Connection& connection, const std::string& request);
 
 /// Nothing if `request` is to be sent; otherwise the status with which the command ends. Only a terminal is asked, so
 /// scripts go on.

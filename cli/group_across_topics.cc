@@ -185,8 +185,8 @@ ExitStatus print_resets(const OrderedJson& resets, const GroupCommandOptions& op
     }
   }
   if (members > 0) {
-    print_error(fmt::format("group {} has {} member{}: stop its consumers before the reset", options.group, members,
-                            members == 1 ? "" : "s"));
+    print_error(fmt::format("group {} has {} member{}: stop its consumers before the reset", printable(options.group),
+                            members, members == 1 ? "" : "s"));
   }
   if (cut_short > 0) {
     print_error(fmt::format("partitions in which the shift stops at the start or the end: {}", cut_short));
@@ -268,7 +268,7 @@ ExitStatus run_in_topics(client::Connection& connection, const GroupCommandOptio
   const GroupTopics& topics = found->topics;
   if (topics.empty() && !options.if_exists && !(options.action == Action::kDelete && found->is_whole_kafka_group)) {
     return report(ExitStatus::kRefused,
-                  fmt::format("no group {} reads {}. {}", options.group,
+                  fmt::format("no group {} reads {}. {}", printable(options.group),
                               options.topics.empty() ? "any topic that you may see" : "that topic",
                               options.action == Action::kSeek ? "To position a new group, give --topic"
                                                               : "All groups: walrus-cli group list"));

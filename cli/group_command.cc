@@ -26,7 +26,8 @@ namespace walrus::cli {
 namespace {
 
 std::string no_such_group(const GroupCommandOptions& options) {
-  return fmt::format("no group {0} reads {1}; all of them: walrus-cli group list {1}", options.group, options.topic);
+  return fmt::format("no group {0} reads {1}; all of them: walrus-cli group list {1}", printable(options.group),
+                     options.topic);
 }
 
 ExitStatus describe(const std::string& json, const GroupCommandOptions& options) {

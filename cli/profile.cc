@@ -112,7 +112,7 @@ ExitStatus list_profiles(bool as_json) {
     }
     all.push_back(std::move(row));
   }
-  const ExitStatus printed = as_json ? print_json(all) : print_text(printable(table_text(rows)));
+  const ExitStatus printed = as_json ? print_json(all) : print_text(table_text(rows));
   return all.size() == names.size() ? printed : ExitStatus::kRefused;
 }
 

@@ -138,15 +138,16 @@ std::optional<std::string_view> RecordLines::line_of(const client::Record& recor
     const std::string key =
         record.key ? "key " + cut_for_terminal(decoded.key.value_or(std::string(*record.key)), kMaxShownKeyBytes)
                    : "no key";
-    return line_ = printable(fmt::format("partition {}, offset {}, {}, {}: {}", only_partition_.value_or(partition),
-                                         record.offset, time_of_match(static_cast<std::int64_t>(record.timestamp_ms)),
-                                         key, cut_for_terminal(value, kMaxShownValueBytes)));
+    return line_ =
+               printable_lines(fmt::format("partition {}, offset {}, {}, {}: {}", only_partition_.value_or(partition),
+                                           record.offset, time_of_match(static_cast<std::int64_t>(record.timestamp_ms)),
+                                           key, cut_for_terminal(value, kMaxShownValueBytes)));
   }
   const bool has_key = !options_.key_separator.empty() && record.key;
   if (!has_key && !decoded.value && !is_terminal_) return value;
   line_ = has_key ? decoded.key.value_or(std::string(*record.key)) + options_.key_separator : "";
   line_ += value;
-  return is_terminal_ ? line_ = printable(line_) : line_;
+  return is_terminal_ ? line_ = printable_lines(line_) : line_;
 }
 
 }  // namespace walrus::cli

@@ -328,9 +328,10 @@ class Redrive {
 std::string counts_text(const OrderedJson& counts, std::string_view verb) {
   std::string text = counts.empty() ? "there is no record to send back\n" : "";
   for (const OrderedJson& one : counts) {
-    text += fmt::format("records {} to {}: {}\n", verb, cell_of(one, "topic"), with_commas(one.at("records")));
+    text +=
+        fmt::format("records {} to {}: {}\n", verb, printable(cell_of(one, "topic")), with_commas(one.at("records")));
   }
-  return printable(text);
+  return text;
 }
 
 }  // namespace

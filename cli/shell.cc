@@ -15,6 +15,7 @@
 #include "base/limits.h"
 #include "cli/command_line.h"
 #include "cli/console.h"
+#include "cli/consumed_reply.h"
 #include "cli/deletion_preview.h"
 #include "cli/line_editor.h"
 #include "cli/line_reader.h"
@@ -45,7 +46,7 @@ class Shell {
       case ShellLine::Kind::kExit:
         return false;
       case ShellLine::Kind::kHelp:
-        return show(shell_help());
+        return goes_on_after(print_text(shell_help()));
       case ShellLine::Kind::kRequest:
         return ask(parsed);
       case ShellLine::Kind::kCommand: {
@@ -82,12 +83,12 @@ class Shell {
       note(ExitStatus::kUsage);
       return true;
     }
-    if (const auto ended =
-            may_delete_records(line.request) ? confirm_deletions(connection_, line.request, {}) : std::nullopt) {
+    const std::string request = with_fixed_end(connection_, line.request);
+    if (const auto ended = may_delete_records(request) ? confirm_deletions(connection_, request, {}) : std::nullopt) {
       note(*ended);
       return true;
     }
-    const auto reply = connection_.call(line.request, line.wait);
+    const auto reply = connection_.call(request, line.wait);
     if (!reply) {
       const auto kind = line.request.starts_with("PUT ")   ? RequestKind::kWrite
                         : line.request.starts_with("GET ") ? RequestKind::kRead
@@ -98,13 +99,11 @@ class Shell {
     const bool refused = reply->kind == client::Reply::Kind::kError;
     if (refused) note(exit_status_of(client::server_error(*reply)));
     if (!refused && !line.topic.empty() && topics_.size() < kMaxRememberedTopics) topics_.insert(line.topic);
-    std::string shown = raw_output_ ? std::string(reply->text) : printable(reply->text);
-    shown += '\n';
-    return show(shown);
+    const std::string shown = raw_output_ ? std::string(reply->text) : printable_lines(reply->text);
+    return goes_on_after(print_shell_reply(connection_, request, *reply, shown));
   }
 
-  bool show(std::string_view text) {
-    const ExitStatus shown = print_text(text);
+  bool goes_on_after(ExitStatus shown) {
     note(shown);
     return shown == ExitStatus::kOk;
   }

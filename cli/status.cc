@@ -13,6 +13,7 @@
 
 #include "backup/format/layout.h"
 #include "cli/all_nodes.h"
+#include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/table.h"
 #include "health/judge.h"
@@ -158,8 +159,8 @@ std::string verdict_text(const health::Verdict& verdict) {
       verdict.tolerance ? "Failures tolerated: " + health::tolerance_text(*verdict.tolerance) + "\n" : "";
   for (const health::Finding& finding : verdict.findings) {
     const std::string line = finding_line(finding);
-    text += (finding.kind.severity == health::Severity::kWarning ? "Warning: " : "! ") + line + "\n";
-    if (!line.ends_with(finding.advice)) text += "  " + finding.advice + "\n";
+    text += (finding.kind.severity == health::Severity::kWarning ? "Warning: " : "! ") + printable(line) + "\n";
+    if (!line.ends_with(finding.advice)) text += "  " + printable(finding.advice) + "\n";
   }
   return verdict.well() ? text + verdict.summary() + ".\n" : text;
 }

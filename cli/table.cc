@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "base/text_encoding.h"
+#include "cli/console.h"
 
 namespace walrus::cli {
 

@@ -54,8 +54,7 @@ std::string held_back_table(client::Connection& connection, const std::string& d
       break;
     }
     if (!state.contains("last_stable_offset")) continue;
-    rows.push_back(
-        {cell(name), cell(state["last_stable_offset"]), printable(cell(state.value("held_back_by", Json())))});
+    rows.push_back({cell(name), cell(state["last_stable_offset"]), cell(state.value("held_back_by", Json()))});
   }
   return rows.size() > 1 ? "\n" + table_text(rows) : "";
 }
@@ -97,7 +96,7 @@ std::string partition_table(const OrderedJson& partitions) {
 
 std::string topic_summary(const OrderedJson& description, const OrderedJson& figures) {
   std::string text =
-      printable(fmt::format("{} (id {})\n", cell_of(description, "topic"), cell_of(description, "topic_id")));
+      fmt::format("{} (id {})\n", printable(cell_of(description, "topic")), cell_of(description, "topic_id"));
   text += table_text({{"  partitions", cell_of(figures, "partitions")},
                       {"  replicas", cell_of(figures, "replicas")},
                       {"  health", cell_of(figures, "health")},

@@ -55,7 +55,7 @@ ExitStatus trim_segments(client::Connection& connection, const TopicCommandOptio
   const auto found = offset_of_position(connection, options.topic, options.before);
   if (!found) return report(found.error(), RequestKind::kOther, options.topic);
   const std::string offset = std::to_string(*found);
-  const std::string request = fmt::format("TRIM {} {}", options.topic, offset);
+  const std::string request = with_fixed_end(connection, fmt::format("TRIM {} {}", options.topic, offset));
   if (const auto ended = confirm_deletions(connection, request, options.preview, options.topic)) return *ended;
   const OrderedJson before = ask_json(connection, "DESCRIBE " + options.topic).value_or(OrderedJson());
   const auto start = ask(connection, request);
@@ -78,6 +78,7 @@ ExitStatus trim_segments(client::Connection& connection, const TopicCommandOptio
 void add_preview(OrderedJson& sum, const OrderedJson& one) {
   if (sum.is_null() || sum.at("topics").empty()) {
     sum = one;
+    sum.erase("before");
     return;
   }
   if (one.contains("backup_warning")) sum["backup_warning"] = one.at("backup_warning");
@@ -100,6 +101,37 @@ void add_preview(OrderedJson& sum, const OrderedJson& one) {
   }
 }
 
+client::Result<OrderedJson> trim_partition(client::Connection& connection, const TopicCommandOptions& options,
+                                           const OrderedJson& partition, const OrderedJson& before, bool dry_run) {
+  OrderedJson parameters = {{"partition", partition.at("partition")}, {"before", before}, {"dry_run", dry_run}};
+  if (options.skips_backup) parameters["no_backup"] = true;
+  return call_api(connection, "POST", api_path({"topics", options.topic, "trim"}), parameters, kCheckpointTime);
+}
+
+/// The offset up to which the preview has counted. A node of version 0.4 tells only the count.
+std::uint64_t counted_end(const OrderedJson& partition, const OrderedJson& preview) {
+  auto end = partition.at("start").get<std::uint64_t>();
+  for (const OrderedJson& loss : preview.at("topics")) end += loss.at("records").get<std::uint64_t>();
+  return preview.value("before", end);
+}
+
+/// Trims each partition before its member "before".
+ExitStatus trim_as_counted(client::Connection& connection, const TopicCommandOptions& options,
+                           const OrderedJson& partitions) {
+  std::vector<Change> changes;
+  for (const OrderedJson& partition : partitions) {
+    const auto trimmed = trim_partition(connection, options, partition, partition.at("before"), false);
+    if (!trimmed) {
+      if (!changes.empty()) print_changes(changes, options.json, {});
+      return report(trimmed.error(), RequestKind::kOther, options.topic);
+    }
+    if (trimmed->at("start") == partition.at("start")) continue;
+    changes.push_back({.subject = fmt::format("partition {} of {}", cell_of(partition, "partition"), options.topic),
+                       .values = {{"start", cell_of(partition, "start"), cell_of(*trimmed, "start")}}});
+  }
+  return print_changes(changes, options.json, "no record lies before that position");
+}
+
 ExitStatus trim_exactly(client::Connection& connection, const TopicCommandOptions& options) {
   auto listed = get_all_pages(connection, api_path({"topics", options.topic, "partitions"}), "partitions");
   if (!listed) return report(listed.error(), RequestKind::kOther, options.topic);
@@ -116,21 +148,14 @@ ExitStatus trim_exactly(client::Connection& connection, const TopicCommandOption
     return !applies_to(options.before, one.at("partition").get<std::uint32_t>());
   });
   if (partitions.empty()) return report(ExitStatus::kUsage, "--before has no offset for any of the partitions");
-  const auto trim = [&](const OrderedJson& partition, bool dry_run) {
-    // Records that come while the user is asked are not among those that were counted.
-    const bool has_end = options.before == "latest" && !partition.at("end").is_null();
-    OrderedJson parameters = {{"partition", partition.at("partition")},
-                              {"before", has_end ? cell_of(partition, "end") : options.before},
-                              {"dry_run", dry_run}};
-    if (options.skips_backup) parameters["no_backup"] = true;
-    return call_api(connection, "POST", api_path({"topics", options.topic, "trim"}), parameters, kCheckpointTime);
-  };
   OrderedJson preview;
   std::uint64_t records = 0;
-  for (const OrderedJson& partition : partitions) {
-    const auto counted = trim(partition, true);
+  for (OrderedJson& partition : partitions) {
+    const auto counted = trim_partition(connection, options, partition, options.before, true);
     if (!counted) return report(counted.error(), RequestKind::kOther, options.topic);
     add_preview(preview, *counted);
+    // While the user is asked, a position such as latest moves on.
+    partition["before"] = counted_end(partition, *counted);
     if (partition.at("end").is_number()) {
       records += partition.at("end").get<std::uint64_t>() - partition.at("start").get<std::uint64_t>();
     }
@@ -144,18 +169,7 @@ ExitStatus trim_exactly(client::Connection& connection, const TopicCommandOption
     if (!is_interactive()) return report(ExitStatus::kUsage, "nothing was deleted: say --yes when it is meant");
     if (!agrees_to(connection, "Go on")) return report(ExitStatus::kRefused, "nothing was changed");
   }
-  std::vector<Change> changes;
-  for (const OrderedJson& partition : partitions) {
-    const auto trimmed = trim(partition, false);
-    if (!trimmed) {
-      if (!changes.empty()) print_changes(changes, options.json, {});
-      return report(trimmed.error(), RequestKind::kOther, options.topic);
-    }
-    if (trimmed->at("start") == partition.at("start")) continue;
-    changes.push_back({.subject = fmt::format("partition {} of {}", cell_of(partition, "partition"), options.topic),
-                       .values = {{"start", cell_of(partition, "start"), cell_of(*trimmed, "start")}}});
-  }
-  return print_changes(changes, options.json, "no record lies before that position");
+  return trim_as_counted(connection, options, partitions);
 }
 
 }  // namespace

@@ -8,7 +8,6 @@
 #include <unistd.h>
 #include <vector>
 
-#include "base/text_encoding.h"
 #include "cli/changes.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
@@ -35,7 +34,7 @@ TableRow transaction_row(const Json& transaction) {
   if (const std::size_t all = transaction.value("partition_count", 0U); all > names.size()) {
     names.push_back(fmt::format("({} in all)", all));
   }
-  return {printable(transaction.value("transactional_id", std::string())), transaction.value("state", std::string()),
+  return {transaction.value("transactional_id", std::string()), transaction.value("state", std::string()),
           seconds("age_ms"), seconds("timeout_ms"), fmt::to_string(fmt::join(names, " "))};
 }
 

@@ -31,7 +31,8 @@ TEST(Progress, TheSummaryNamesRecordsBytesSecondsAndRates) {
 
 TEST(Console, ControlCharactersDoNotReachTheTerminal) {
   EXPECT_EQ(printable("OK \x1b[31mred\x07\r\x7f"), "OK \\x1b[31mred\\x07\\x0d\\x7f");
-  EXPECT_EQ(printable("tab\tnewline\nüñ\xf0\x9f\xa6\xad"), "tab\tnewline\nüñ\xf0\x9f\xa6\xad");
+  EXPECT_EQ(printable("tab\tnewline\n"), "tab\\x09newline\\x0a");
+  EXPECT_EQ(printable_lines("tab\tnewline\nüñ\xf0\x9f\xa6\xad"), "tab\tnewline\nüñ\xf0\x9f\xa6\xad");
 }
 
 }  // namespace
