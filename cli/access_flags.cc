@@ -52,7 +52,8 @@ void add_acls(CLI::App& app, CommandLine& line) {
     return sub;
   };
   add(Action::kList, "list", "print every ACL");
-  add(Action::kAdd, "add", "add ACLs for a user");
+  add(Action::kAdd, "add", "add ACLs for a user")
+      ->add_flag("--future-user", line.acls.future_user, "the user is added later, so the name is not misspelt");
   add(Action::kRemove, "remove", "remove ACLs; all of the user's if none is named")
       ->add_flag("--if-exists", line.acls.if_exists, "exit with 0 even if no ACL matches");
 }
@@ -100,10 +101,11 @@ void add_apply(CLI::App& app, CommandLine& line) {
   apply->add_option("--file,-f", options.file, "TOML or JSON, as dump writes it; -: stdin")
       ->required()
       ->check(reject_empty);
-  apply->add_flag("--dry-run", options.dry_run, "only print the diff");
+  apply->add_flag("--dry-run", options.dry_run, "only print the diff, and let the node check each change");
   apply->add_flag("--yes,-y", options.yes, "do not ask; a script needs it for a change that deletes records");
   add_repeated(apply, "--prune", options.prune,
-               "also delete these where the file does not list them; your own ACLs stay")
+               "also delete these where the file does not list them. Your own ACLs stay, and so do the topics of "
+               "frameworks, mirrors and dead letters")
       ->delimiter(',')
       ->check(CLI::IsMember({"settings", "topics", "acls", "quotas"}));
   add_repeated(apply, "--only", options.only, "only these parts")
@@ -119,11 +121,14 @@ void add_apply(CLI::App& app, CommandLine& line) {
   user = "shop"
   operations = ["read", "write"]
   resource = "topic"   # or group, transactional-id, cluster
-  name = "orders"      # or prefix; also deny = true, host
+  name = "orders"      # or prefix; also deny = true, host, future_user = true
 
   [[quotas]]
   user = "shop"
   producer_byte_rate = "10MB"
+
+  [prune]
+  keep_topic_prefixes = ["legacy-"]
 
 An entry with absent = true is deleted. Nothing else is, without --prune.)");
   add_json_flag(apply, options.json);

@@ -7,9 +7,11 @@
 #include <cctype>
 #include <iterator>
 #include <optional>
+#include <utility>
 
 #include "base/standard_streams.h"
 #include "base/text_encoding.h"
+#include "cli/api.h"
 #include "cli/changes.h"
 #include "cli/console.h"
 #include "cli/listed_acls.h"
@@ -71,7 +73,7 @@ void show_acls(std::string_view heading, ListedAcls acls) {
   if (acls.empty()) return;
   const std::string more = acls.size() > kMaxRows ? fmt::format("and {} more\n", acls.size() - kMaxRows) : "";
   acls.resize(std::min(acls.size(), kMaxRows));
-  print_stderr("{}:\n{}{}", heading, printable(acl_table(acls)), more);
+  print_stderr("{}:\n{}{}", heading, acl_table(acls), more);
 }
 
 std::vector<Change> acl_changes(Change::Kind kind, const ListedAcls& with, const ListedAcls& without) {
@@ -90,7 +92,7 @@ std::string as_shell_word(std::string_view word) {
   if (std::ranges::all_of(word, is_plain)) return std::string(word);
   std::string quoted = "'";
   for (const char c : word) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
+  return printable(quoted) + "'";
 }
 
 /// An ALLOW for `pay*` is stored, and matches only that very name. The node refuses such a DENY.
@@ -108,26 +110,46 @@ void note_pattern(client::Connection& connection, const AclCommandOptions& optio
                        options.host.empty() ? "" : " --host " + options.host);
   };
   const std::string prefix = name.substr(0, name.find('*'));
-  std::string text = fmt::format("{} is not a pattern: this ACL matches only a name with a * in it.\n", name);
+  std::string text =
+      fmt::format("{} is not a pattern: this ACL matches only a name with a * in it.\n", printable(name));
   if (name == "*") {
     text += "For all names: " + command("add", kind, "*");
   } else if (prefix.size() + 1 == name.size()) {
-    text += fmt::format("For all that begin with {}: {}", prefix, command("add", kind + "s", prefix));
+    text += fmt::format("For all that begin with {}: {}", printable(prefix), command("add", kind + "s", prefix));
   } else {
     text += "An ACL is for one name, or for a prefix: " + command("add", kind + "s", "PREFIX");
   }
-  print_error(printable(text + "\nTo remove this one: " + command("remove", options.resource[0], name)));
+  print_error(text + "\nTo remove this one: " + command("remove", options.resource[0], name));
 }
 
 ExitStatus add_acls(client::Connection& connection, const AclCommandOptions& options, const std::string& request) {
   const std::optional<ListedAcls> before = acls_concerning(connection, options.user);
   if (const auto added = ask(connection, request); !added) return report(added.error(), RequestKind::kOther, {});
   const std::optional<ListedAcls> after = acls_concerning(connection, options.user);
-  note_unknown_user(connection, options.user);
+  if (!options.future_user) note_unknown_users(connection, {options.user});
   note_pattern(connection, options);
   if (!before || !after) return options.json ? print_json({{"changes", nullptr}}) : print_reply("OK");
   return print_changes(acl_changes(Change::Kind::kCreated, *after, *before), options.json, "the ACL exists already",
                        "OK");
+}
+
+/// Says so if clients without a login have lost their last ACL for a kind of resource.
+void note_shut_out(client::Connection& connection, const ListedAcls& before, const ListedAcls& after) {
+  std::vector<std::string> closed;
+  for (const auto& [resource, words] :
+       {std::pair("topic", "any topic"), std::pair("group", "any group"), std::pair("cluster", "the cluster")}) {
+    const auto admits = [resource](const ListedAcl& acl) {
+      return !acl.deny && acl.resource == resource && (acl.user == "ANONYMOUS" || acl.user == "*");
+    };
+    if (std::ranges::any_of(before, admits) && std::ranges::none_of(after, admits)) closed.emplace_back(words);
+  }
+  if (closed.empty()) return;
+  const auto login = call_api(connection, "GET", "/v1/login");
+  const bool has_no_users = login && !login->value("has_users", true);
+  print_error(fmt::format("clients without a login can no longer use {}.{}", fmt::join(closed, " or "),
+                          has_no_users ? " The cluster has no users, so that shuts out all clients but those with a "
+                                         "certificate. walrus-cli acl add undoes it"
+                                       : ""));
 }
 
 /// Compares the ACLs before and after, since the reply does not list them, and an older node replies OK in any case.
@@ -141,11 +163,12 @@ ExitStatus remove_acls(client::Connection& connection, const AclCommandOptions& 
   const bool is_ok = reply->kind == client::Reply::Kind::kOk;
   std::optional<ListedAcls> after = acls_concerning(connection, options.user);
   if (!is_ok || (before && before == after)) {
-    print_error(fmt::format("nothing was removed: {} has no such ACL", options.user));
+    print_error(fmt::format("nothing was removed: {} has no such ACL", printable(options.user)));
     show_acls("These ACLs exist", after.value_or(ListedAcls()));
     if (options.json) print_changes({}, true, {});
     return options.if_exists ? ExitStatus::kOk : ExitStatus::kRefused;
   }
+  if (before && after) note_shut_out(connection, *before, *after);
   if (options.json) {
     return before && after ? print_changes(acl_changes(Change::Kind::kDeleted, *before, *after), true, {})
                            : print_json({{"changes", nullptr}});
@@ -169,6 +192,7 @@ ExitStatus run_acl(client::Connection& connection, const AclCommandOptions& opti
   if (options.action == Action::kList) return list_acls(connection, options.json);
   std::string request =
       fmt::format("{} {}", options.action == Action::kAdd ? "GRANT" : "REVOKE", protocol::name_word(options.user));
+  if (options.future_user && options.deny) request += " future_user=1";
   if (options.deny) request += " deny=1";
   if (!options.host.empty()) request += " host=" + options.host;
   if (!options.operations.empty()) request += fmt::format(" {}", fmt::join(typed_operations(options.operations), ","));

@@ -19,7 +19,8 @@ struct AclCommandOptions {
   std::vector<std::string> resource{};  ///< "topic" and its name
   std::string host{};
   bool deny = false;
-  bool if_exists = false;  ///< remove: it is no failure if nothing matches
+  bool future_user = false;  ///< add: a DENY may name somebody who cannot log in yet
+  bool if_exists = false;    ///< remove: it is no failure if nothing matches
   bool json = false;
 };
 ExitStatus run_acl(client::Connection& connection, const AclCommandOptions& options);

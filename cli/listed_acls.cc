@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/text_encoding.h"
+#include "metadata/state/access/subject.h"
 #include "protocol/words.h"
 
 namespace walrus::cli {
@@ -25,6 +26,11 @@ std::string ListedAcl::text() const {
                      : name.empty() ? ""
                                     : " ",
                      name, host == "*" ? "" : " from " + host);
+}
+
+bool ListedAcl::opens_cluster() const {
+  const bool is_for_all = resource == "cluster" || ((resource == "topic" || resource == "group") && name == "*");
+  return user == "ANONYMOUS" && !deny && operation == "all" && is_for_all && !prefixed && host == "*";
 }
 
 std::optional<ListedAcls> parse_listed_acls(const std::string& reply) {
@@ -50,8 +56,10 @@ std::vector<std::string> typed_operations(std::string_view list) {
 }
 
 std::string typed_user(std::string_view user) {
-  if (user.starts_with("User:")) user.remove_prefix(std::string_view("User:").size());
+  user.remove_prefix(metadata::user_type_length(user));
   return std::string(lower_case(user) == "anonymous" ? "ANONYMOUS" : user);
 }
+
+std::string exact_user(const std::string& user) { return metadata::user_type_length(user) > 0 ? "User:" + user : user; }
 
 }  // namespace walrus::cli

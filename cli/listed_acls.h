@@ -19,6 +19,8 @@ struct ListedAcl {
 
   /// "ACL: allow shop to write topic orders"
   std::string text() const;
+  /// It is one of the three with which a cluster that began without users allows everything without a login.
+  bool opens_cluster() const;
   friend auto operator<=>(const ListedAcl&, const ListedAcl&) = default;
 };
 using ListedAcls = std::vector<ListedAcl>;
@@ -32,7 +34,9 @@ inline constexpr std::string_view kOperations[] = {
 std::optional<ListedAcls> parse_listed_acls(const std::string& reply);
 /// Of a list with commas; "DescribeConfigs" becomes "describe_configs". An unknown word stays as it is.
 std::vector<std::string> typed_operations(std::string_view list);
-/// Without Kafka's "User:".
+/// Without Kafka's "User:", in any case of its letters.
 std::string typed_user(std::string_view user);
+/// What to type for a user whose own name may begin with "User:".
+std::string exact_user(const std::string& user);
 
 }  // namespace walrus::cli

@@ -109,8 +109,9 @@ client::Result<QuotaRatesByEntity> read_quotas(client::Connection& connection) {
   return quotas;
 }
 
-client::Result<void> write_quota(client::Connection& connection, const Quota& quota) {
+client::Result<void> write_quota(client::Connection& connection, const Quota& quota, bool dry_run) {
   OrderedJson parameters;
+  if (dry_run) parameters["dry_run"] = true;
   for (const auto& [type, name] : quota.entity) parameters[type] = name == kDefaultEntity ? "" : name;
   for (const auto& [name, rate] : quota.rates) parameters[name] = rate.empty() ? "0" : rate;
   return transformed(call_api(connection, "PATCH", "/v1/quotas", parameters), [](const OrderedJson&) {});
@@ -136,7 +137,7 @@ ExitStatus run_quota(client::Connection& connection, const QuotaOptions& options
   }
   const auto user = quota->entity.find("user");
   if (options.action == QuotaOptions::Action::kSet && user != quota->entity.end() && user->second != kDefaultEntity) {
-    note_unknown_user(connection, user->second);
+    note_unknown_users(connection, {user->second});
   }
   auto after = read_quotas(connection);
   if (!after) {

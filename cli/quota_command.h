@@ -24,7 +24,7 @@ using QuotaRatesByEntity = std::map<Values, Values>;
 /// Takes a part of the entity, or a rate, as people type them.
 Status add_to_quota(Quota& quota, std::string_view name, std::string_view value);
 client::Result<QuotaRatesByEntity> read_quotas(client::Connection& connection);
-client::Result<void> write_quota(client::Connection& connection, const Quota& quota);
+client::Result<void> write_quota(client::Connection& connection, const Quota& quota, bool dry_run = false);
 Change quota_change(const Values& entity, const Values& before, const Values& after);
 
 struct QuotaOptions {

@@ -3,6 +3,8 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
+
 #include "base/limits.h"
 #include "cli/changes.h"
 #include "cli/console.h"
@@ -63,19 +65,36 @@ ExitStatus list_users(client::Connection& connection, bool as_json) {
   return print_text(table_text(rows));
 }
 
+/// A certificate that has used these ACLs loses them to the new user.
+void note_existing_acls(client::Connection& connection, const std::string& name) {
+  const ListedAcls acls = parse_listed_acls(ask(connection, "RIGHTS").value_or("")).value_or(ListedAcls());
+  if (std::ranges::none_of(acls, [&name](const ListedAcl& acl) { return acl.user == name && !acl.deny; })) return;
+  print_error(
+      fmt::format("ACLs for {} exist already. While a user with a password has that name, they allow no "
+                  "certificate anything",
+                  printable(name)));
+}
+
 }  // namespace
 
-void note_unknown_user(client::Connection& connection, const std::string& name) {
-  const std::string meant = typed_user(name);
-  // A colon or an equals sign marks a token's user or group, or a certificate's subject.
-  if (meant == "*" || meant == "ANONYMOUS" || meant.find_first_of(":=") != std::string::npos) return;
+void note_unknown_users(client::Connection& connection, std::set<std::string> names) {
+  std::erase_if(names, [](const std::string& name) {
+    const std::string meant = typed_user(name);
+    // A colon or an equals sign marks a token's user or group, or a certificate's subject.
+    return meant == "*" || meant == "ANONYMOUS" || meant.find_first_of(":=") != std::string::npos;
+  });
+  if (names.empty()) return;
   const auto listed = ask_json(connection, "USERS");
   if (!listed || !listed->contains("users")) return;
-  for (const OrderedJson& user : listed->at("users")) {
-    if (cell_of(user, "user") == meant || cell_of(user, "user") == name) return;
+  std::set<std::string> users;
+  for (const OrderedJson& user : listed->at("users")) users.insert(cell_of(user, "user"));
+  for (const std::string& name : names) {
+    if (users.contains(name) || users.contains(typed_user(name))) continue;
+    print_error(
+        fmt::format("`user list` has no user {}. Check the spelling, unless a certificate or token has that "
+                    "name. A common name stands for every certificate with it, and a subject for one",
+                    printable(typed_user(name))));
   }
-  print_error(fmt::format("`user list` has no user {}. Check the spelling, unless a certificate or token has that name",
-                          printable(meant)));
 }
 
 ExitStatus run_user(client::Connection& connection, const UserCommandOptions& options) {
@@ -92,6 +111,7 @@ ExitStatus run_user(client::Connection& connection, const UserCommandOptions& op
     change.values = differences({{"bytes_per_second", rate_of(connection, options.user)}},
                                 {{"bytes_per_second", std::to_string(*options.rate)}});
   }
+  if (options.action == Action::kAdd && !options.administrator) note_existing_acls(connection, options.user);
   std::string request =
       fmt::format("SETUSER {} new={}", protocol::name_word(options.user), options.action == Action::kAdd ? 1 : 0);
   if (options.administrator) request += " admin=1";

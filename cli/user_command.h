@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "cli/exit_status.h"
@@ -20,7 +21,8 @@ struct UserCommandOptions {
 };
 ExitStatus run_user(client::Connection& connection, const UserCommandOptions& options);
 
-/// Says on stderr if no user has this name. Only a hint, since the users of certificates and tokens are in no list.
-void note_unknown_user(client::Connection& connection, const std::string& name);
+/// Says on stderr which of the names no user has. Only a hint, since the users of certificates and tokens are in no
+/// list.
+void note_unknown_users(client::Connection& connection, std::set<std::string> names);
 
 }  // namespace walrus::cli

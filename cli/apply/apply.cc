@@ -7,6 +7,8 @@
 #include <iostream>
 #include <iterator>
 #include <map>
+#include <set>
+#include <string_view>
 #include <thread>
 #include <utility>
 
@@ -19,6 +21,7 @@
 #include "cli/missing_acl.h"
 #include "cli/one_off.h"
 #include "cli/question.h"
+#include "cli/user_command.h"
 
 namespace walrus::cli {
 namespace {
@@ -35,16 +38,36 @@ Result<std::string> read_stdin_file() {
   return bytes;
 }
 
+/// The cluster's ACLs, and whose they are; nothing if the run has nothing to do with ACLs.
+struct PresentAccess {
+  Applier applier = {};
+  ListedAcls acls = {};
+};
+
+client::Result<PresentAccess> read_access(client::Connection& connection, const ClusterFile& file,
+                                          const PlanOptions& plan, const std::string& password_user) {
+  const bool is_asked = plan.parts.contains(Step::Part::kRevocations) || plan.parts.contains(Step::Part::kGrants);
+  if (!is_asked || (file.acls.empty() && !plan.pruned.contains("acls"))) return PresentAccess();
+  const auto applier = read_applier(connection, password_user);
+  const auto reply = applier ? ask(connection, "RIGHTS") : std::unexpected(applier.error());
+  if (!reply) return std::unexpected(reply.error());
+  if (auto listed = parse_listed_acls(*reply)) return PresentAccess{*applier, *std::move(listed)};
+  return std::unexpected(client::Error{.kind = client::ErrorKind::kProtocol, .text = "the reply has no list of ACLs"});
+}
+
 client::Result<std::vector<Step>> plan_all(client::Connection& connection, const ClusterFile& file,
                                            const ApplyOptions& options, const client::Security& login) {
-  PlanOptions plan{.pruned = {options.prune.begin(), options.prune.end()}, .password_user = login.user};
+  PlanOptions plan{.pruned = {options.prune.begin(), options.prune.end()}};
   for (std::size_t part = 0; part < std::size(kApplyParts); ++part) {
     if (options.only.empty() || std::ranges::count(options.only, kApplyParts[part]) > 0) {
       plan.parts.insert(static_cast<Step::Part>(part));
     }
   }
+  const auto access = read_access(connection, file, plan, login.user);
+  if (!access) return std::unexpected(access.error());
   std::multimap<Step::Part, Step> by_part;
-  for (const auto plan_part : {plan_acls, plan_topics, plan_quotas}) {
+  for (const Step& step : plan_acls(file, plan, access->acls, access->applier)) by_part.emplace(step.part, step);
+  for (const auto plan_part : {plan_topics, plan_quotas}) {
     auto more = plan_part(connection, file, plan);
     if (!more) return more;
     for (const Step& step : *more) by_part.emplace(step.part, step);
@@ -55,20 +78,50 @@ client::Result<std::vector<Step>> plan_all(client::Connection& connection, const
     if (step.mistake.starts_with("unknown command")) step.mistake += ": this needs nodes of version 0.4 or later";
     steps.push_back(std::move(step));
   }
+  check_own_rights(steps, OwnRights(access->applier, access->acls));
   return steps;
 }
 
-client::Result<bool> run_step(client::Connection& connection, const Step& step) {
+/// The part of the file that lists nothing although it is pruned, if that would delete something. It is more likely the
+/// wrong file than the wish to have none.
+std::string_view missing_part(const ClusterFile& file, const std::vector<Step>& steps) {
+  const auto lists_none = [](const auto& entries) {
+    return std::ranges::all_of(entries, [](const auto& entry) { return entry.absent; });
+  };
+  for (const Step& step : steps) {
+    if (!step.is_pruned) continue;
+    if (step.acl && lists_none(file.acls)) return "acls";
+    if (step.part == Step::Part::kTopics && lists_none(file.topics)) return "topics";
+    if (step.part == Step::Part::kQuotas && lists_none(file.quotas)) return "quotas";
+  }
+  return {};
+}
+
+/// A node that accepts certificates cannot tell a misspelt name from that of a certificate.
+void note_denied_strangers(client::Connection& connection, const ClusterFile& file, const std::vector<Step>& steps) {
+  std::set<std::string> names;
+  for (const Step& step : steps) {
+    const bool is_added = step.change.kind == Change::Kind::kCreated && step.mistake.empty();
+    if (is_added && step.acl && step.acl->deny) names.insert(step.acl->user);
+  }
+  for (const ClusterFile::Acl& entry : file.acls) {
+    if (entry.future_user) names.erase(entry.acl.user);
+  }
+  note_unknown_users(connection, std::move(names));
+}
+
+client::Result<bool> run_step(client::Connection& connection, const Step& step, bool dry_run) {
+  if (dry_run && !step.check) return false;
   for (const auto deadline = std::chrono::steady_clock::now() + kStepTime;; std::this_thread::sleep_for(kStepPause)) {
-    client::Result<bool> done = step.run(connection);
+    client::Result<bool> done = dry_run ? step.check(connection) : step.run(connection);
     const bool may_pass =
         !done && (done.error().may_retry() || done.error().kind == client::ErrorKind::kOutcomeUnknown);
     if (!may_pass || std::chrono::steady_clock::now() > deadline) return done;
   }
 }
 
-/// A step that fails gets its cause as its mistake.
-void run_steps(client::Connection& connection, std::vector<Step>& steps) {
+/// A step that fails gets its cause as its mistake. A dry run takes the same course, with checks in place of changes.
+void run_steps(client::Connection& connection, std::vector<Step>& steps, bool dry_run) {
   std::set<Step::Part> failed;
   for (Step& step : steps) {
     if (step.part == Step::Part::kGrants && failed.contains(Step::Part::kRevocations)) {
@@ -78,7 +131,7 @@ void run_steps(client::Connection& connection, std::vector<Step>& steps) {
       step.mistake = "left out, since a topic has failed";
     }
     if (step.mistake.empty()) {
-      const client::Result<bool> changed = run_step(connection, step);
+      const client::Result<bool> changed = run_step(connection, step, dry_run);
       if (!changed) step.mistake = changed.error().text;
       step.is_listed = step.is_listed || changed.value_or(true);
     }
@@ -118,18 +171,20 @@ ExitStatus run_apply(client::Connection& connection, const ApplyOptions& options
   const Result<ClusterFile> file = parse_cluster_file(*bytes);
   const std::string source = options.file == "-" ? "stdin" : options.file;
   if (!file) return report(ExitStatus::kUsage, fmt::format("{}: {}", source, file.error().detail));
-  const bool is_empty = file->topics.empty() && file->acls.empty() && file->quotas.empty() && file->defaults.empty();
-  if (is_empty && !options.prune.empty()) {
-    return report(ExitStatus::kUsage, source + " lists nothing, so --prune would delete everything");
-  }
   auto steps = plan_all(connection, *file, options, login);
   if (!steps) return report(steps.error(), RequestKind::kOther, {});
+  if (const std::string_view part = missing_part(*file, *steps); !part.empty()) {
+    return report(ExitStatus::kUsage, fmt::format("nothing was changed: {0} lists no {1}, so --prune {1} would delete "
+                                                  "everything. To delete the last ones, list them with absent = true",
+                                                  source, part));
+  }
+  if (options.dry_run) run_steps(connection, *steps, true);
   std::string diff;
   std::string losses;
   for (const Step& step : *steps) {
     if (step.is_listed) {
       diff += change_text(step.change, true) +
-              (step.mistake.empty() ? "" : printable("  will fail: " + step.mistake + "\n"));
+              (step.mistake.empty() ? "" : "  will fail: " + printable(step.mistake) + "\n");
     }
     losses += step.losses;
   }
@@ -140,7 +195,8 @@ ExitStatus run_apply(client::Connection& connection, const ApplyOptions& options
   if (!options.dry_run && !options.yes && !asks && !losses.empty()) {
     return report(ExitStatus::kRefused, "nothing was changed, since this deletes records: say --yes when it is meant");
   }
-  if (!options.dry_run) run_steps(connection, *steps);
+  if (!options.dry_run) run_steps(connection, *steps, false);
+  note_denied_strangers(connection, *file, *steps);
   return print_outcome(*steps, options);
 }
 

@@ -137,18 +137,21 @@ Status add_topic_entry(ClusterFile& file, const DocumentNode& entry) {
 
 Status add_acl_entry(ClusterFile& file, const DocumentNode& entry) {
   ClusterFile::Acl added{.acl = {.host = "*"}};
+  const std::map<std::string, bool*> flags = {
+      {"deny", &added.acl.deny}, {"absent", &added.absent}, {"future_user", &added.future_user}};
   Values texts;
   for (const DocumentNode& member : entry.children) {
-    if (member.name == "deny" || member.name == "absent") {
-      bool& flag = member.name == "deny" ? added.acl.deny : added.absent;
-      WALRUS_ASSIGN(flag, flag_of_node(member));
+    if (const auto flag = flags.find(member.name); flag != flags.end()) {
+      WALRUS_ASSIGN(*flag->second, flag_of_node(member));
     } else if (std::set<std::string>{"user", "operations", "resource", "name", "prefix", "host"}.contains(
                    member.name)) {
       WALRUS_ASSIGN(texts[member.name], value_of_node(member));
     } else {
       return wrong_entry(
-          member, fmt::format("an ACL has user, operations, resource, name, prefix, host, deny and absent, not '{}'",
-                              member.name));
+          member,
+          fmt::format(
+              "an ACL has user, operations, resource, name, prefix, host, deny, future_user and absent, not '{}'",
+              member.name));
     }
   }
   std::erase_if(texts, [](const auto& text) { return text.second.empty(); });
@@ -197,6 +200,24 @@ Status add_quota_entry(ClusterFile& file, const DocumentNode& entry) {
   return {};
 }
 
+Status add_prune_section(ClusterFile& file, const DocumentNode& section) {
+  if (section.kind != NodeKind::kTable) return wrong_entry(section, "prune is a table; in TOML it begins with [prune]");
+  for (const DocumentNode& member : section.children) {
+    if (member.name != "keep_topic_prefixes") {
+      return wrong_entry(member, fmt::format("prune has keep_topic_prefixes, not '{}'", member.name));
+    }
+    if (member.kind != NodeKind::kList) return wrong_entry(member, member.name + " is a list of texts");
+    for (const DocumentNode& prefix : member.children) {
+      // A pattern would match no topic, and all that it was meant for would be deleted.
+      if (prefix.kind != NodeKind::kValue || prefix.text.contains('*') || !client::check_topic(prefix.text)) {
+        return wrong_entry(member, member.name + " has beginnings of names, such as \"legacy-\", without * or blanks");
+      }
+      file.kept_topic_prefixes.push_back(prefix.text);
+    }
+  }
+  return {};
+}
+
 Status check_each_once(const ClusterFile& file) {
   std::set<std::string> seen;
   for (const ClusterFile::Topic& topic : file.topics) {
@@ -232,13 +253,17 @@ Result<ClusterFile> parse_cluster_file(std::string_view bytes) {
       WALRUS_TRY(add_settings(file.defaults, section, ""));
       continue;
     }
+    if (section.name == "prune") {
+      WALRUS_TRY(add_prune_section(file, section));
+      continue;
+    }
     const auto add = section.name == "topics"   ? add_topic_entry
                      : section.name == "acls"   ? add_acl_entry
                      : section.name == "quotas" ? add_quota_entry
                                                 : nullptr;
     if (add == nullptr) {
       return wrong_entry(section,
-                         fmt::format("the file has topics, acls, quotas and defaults, not '{}'", section.name));
+                         fmt::format("the file has topics, acls, quotas, defaults and prune, not '{}'", section.name));
     }
     const auto is_table = [](const DocumentNode& entry) { return entry.kind == NodeKind::kTable; };
     if (is_table(section) || !section.text.empty() || !std::ranges::all_of(section.children, is_table)) {
@@ -269,8 +294,8 @@ OrderedJson cluster_file_json(const ClusterFile& file) {
     operations[entry.acl].push_back(std::move(operation));
   }
   for (const auto& [acl, list] : operations) {
-    OrderedJson& entry =
-        json["acls"].emplace_back(OrderedJson{{"user", acl.user}, {"operations", list}, {"resource", acl.resource}});
+    OrderedJson& entry = json["acls"].emplace_back(
+        OrderedJson{{"user", exact_user(acl.user)}, {"operations", list}, {"resource", acl.resource}});
     if (!acl.name.empty()) entry[acl.prefixed ? "prefix" : "name"] = acl.name;
     if (acl.host != "*") entry["host"] = acl.host;
     if (acl.deny) entry["deny"] = true;

@@ -21,6 +21,7 @@ struct ClusterFile {
   struct Acl {
     ListedAcl acl;  ///< with one operation
     bool absent = false;
+    bool future_user = false;  ///< a DENY may name somebody who cannot log in yet
   };
   struct QuotaEntry {
     Quota quota = {};
@@ -30,6 +31,7 @@ struct ClusterFile {
   std::vector<Acl> acls = {};
   std::vector<QuotaEntry> quotas = {};
   TopicSettings defaults = {};
+  std::vector<std::string> kept_topic_prefixes = {};  ///< --prune spares these topics
 };
 
 /// Accepts arbitrary bytes. kInvalidArgument names the entry and the cause. Values that only a node can judge pass.

@@ -33,10 +33,7 @@ client::Result<ClusterFile> read_cluster(client::Connection& connection) {
   if (!reply) return std::unexpected(reply.error());
   for (ListedAcl& acl : parse_listed_acls(*reply).value_or(ListedAcls())) file.acls.push_back({std::move(acl)});
   // The ACLs with which a new cluster is open must not open the cluster to which the file is applied.
-  const auto opens = [](const ClusterFile::Acl& entry) {
-    return entry.acl.user == "ANONYMOUS" && !entry.acl.deny && entry.acl.operation == "all" &&
-           (entry.acl.name == "*" || entry.acl.name.empty());
-  };
+  const auto opens = [](const ClusterFile::Acl& entry) { return entry.acl.opens_cluster(); };
   if (std::erase_if(file.acls, opens) > 0) print_error("the ACLs that allow everything without a login are left out");
   return file;
 }

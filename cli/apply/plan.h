@@ -3,11 +3,13 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "cli/apply/cluster_file.h"
+#include "cli/apply/own_rights.h"
 #include "cli/changes.h"
 
 namespace walrus::cli {
@@ -22,16 +24,20 @@ struct Step {
   Change change = {};
   /// Each step can be repeated. False: nothing was left to change.
   std::function<client::Result<bool>(client::Connection&)> run = {};
-  std::string mistake = {};  ///< why it cannot be run
-  std::string losses = {};   ///< the records that it deletes
-  bool is_listed = true;     ///< false: it is run to be sure, and shown only if it changes something
+  /// Lets the node check the step, and changes nothing. Null if planning has done that.
+  std::function<client::Result<bool>(client::Connection&)> check = {};
+  std::string mistake = {};           ///< why it cannot be run
+  std::string losses = {};            ///< the records that it deletes
+  bool is_listed = true;              ///< false: it is run to be sure, and shown only if it changes something
+  bool is_pruned = false;             ///< it deletes something that the file does not mention
+  std::optional<ListedAcl> acl = {};  ///< the one that it adds or removes
+  std::vector<Right> needs = {};      ///< of the user who applies the file
 };
 
 struct PlanOptions {
   std::set<Step::Part> parts{};
   /// What is deleted unless the file lists it: "settings", "topics", "acls", "quotas".
   std::set<std::string> pruned{};
-  std::string password_user{};  ///< empty if the connection has no login with a password
 };
 
 /// It exists until the bucket has its records.
@@ -39,9 +45,14 @@ bool is_being_deleted(client::Connection& connection, const std::string& topic);
 
 client::Result<std::vector<Step>> plan_topics(client::Connection& connection, const ClusterFile& file,
                                               const PlanOptions& options);
-client::Result<std::vector<Step>> plan_acls(client::Connection& connection, const ClusterFile& file,
-                                            const PlanOptions& options);
+/// `present` are the cluster's ACLs.
+std::vector<Step> plan_acls(const ClusterFile& file, const PlanOptions& options, const ListedAcls& present,
+                            const Applier& applier);
 client::Result<std::vector<Step>> plan_quotas(client::Connection& connection, const ClusterFile& file,
                                               const PlanOptions& options);
+
+/// Gives a mistake to each revocation that would lock the applier out, and to each later step whose right the other
+/// revocations take away. `steps` are in their order.
+void check_own_rights(std::vector<Step>& steps, OwnRights rights);
 
 }  // namespace walrus::cli

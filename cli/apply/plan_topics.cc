@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/text_encoding.h"
 #include "cli/apply/plan.h"
+#include "cli/apply/spared_topics.h"
 #include "cli/console.h"
 #include "cli/deletion_preview.h"
 #include "cli/one_off.h"
@@ -61,8 +62,10 @@ Step alter_step(client::Connection& connection, std::string subject, const std::
 Step creation_step(client::Connection& connection, const ClusterFile::Topic& topic, const TopicSettings& settings) {
   const std::string request = "CREATE " + topic.name + request_words(settings);
   Step step = request_step({Change::Kind::kCreated, "topic " + topic.name, differences({}, settings)}, request);
+  step.needs = {{"create", topic.name}};
   if (const auto checked = preview_request(connection, request); !checked) step.mistake = checked.error().text;
   if (topic.settings.contains(kImpliedSetting) && !settings.contains(kImpliedSetting)) {
+    step.needs.push_back({"alter_configs", topic.name});
     step.run = [create = std::move(step.run), reset = fmt::format("ALTER {} {}=", topic.name, kImpliedSetting)](
                    client::Connection& to) -> client::Result<bool> {
       if (auto created = create(to); !created) return created;
@@ -74,6 +77,7 @@ Step creation_step(client::Connection& connection, const ClusterFile::Topic& top
 
 Step deletion_step(client::Connection& connection, const std::string& topic) {
   Step step = request_step({Change::Kind::kDeleted, "topic " + topic}, "DELETE " + topic);
+  step.needs = {{"delete", topic}};
   const auto preview = preview_request(connection, "DELETE " + topic);
   if (!preview) {
     step.mistake = preview.error().text;
@@ -112,8 +116,30 @@ client::Result<void> plan_topic(client::Connection& connection, const ClusterFil
                                       topic.name, partitions)));
     changed.erase("partitions");
   }
-  if (!changed.empty()) {
-    steps.push_back(alter_step(connection, "topic " + topic.name, "ALTER " + topic.name, changed, **present));
+  if (changed.empty()) return {};
+  steps.push_back(alter_step(connection, "topic " + topic.name, "ALTER " + topic.name, changed, **present));
+  for (const auto& [name, value] : changed) {
+    steps.back().needs.push_back({name.contains('.') ? "alter_configs" : "alter", topic.name});
+  }
+  return {};
+}
+
+client::Result<void> plan_pruning(client::Connection& connection, const ClusterFile& file,
+                                  const std::set<std::string>& listed, std::vector<Step>& steps) {
+  const auto all = all_topics(connection);
+  if (!all) return std::unexpected(all.error());
+  for (const auto& topic : *all) {
+    const std::string name = topic.at("topic");
+    if (listed.contains(name) || is_being_deleted(connection, name)) continue;
+    const auto reason = reason_to_spare(connection, file, name);
+    if (!reason && reason.error().kind != client::ErrorKind::kServer) return std::unexpected(reason.error());
+    if (reason && !reason->empty()) {
+      print_error(printable(fmt::format("--prune spares the topic {}: {}", name, *reason)));
+      continue;
+    }
+    steps.push_back(reason ? deletion_step(connection, name)
+                           : Step{.change = {Change::Kind::kDeleted, "topic " + name}, .mistake = reason.error().text});
+    steps.back().is_pruned = true;
   }
   return {};
 }
@@ -127,6 +153,7 @@ client::Result<void> plan_defaults(client::Connection& connection, const Cluster
   if (changed.empty()) return {};
   Step step = alter_step(connection, "the cluster's defaults", "DEFAULTS", changed, *present);
   step.part = Step::Part::kDefaults;
+  step.needs = {{"alter_configs"}};
   for (const Step& of_topic : steps) {
     const auto is_exposed = [&](const Change::Value& value) {
       return value.after.empty() && changed.contains(value.name);
@@ -160,13 +187,8 @@ client::Result<std::vector<Step>> plan_topics(client::Connection& connection, co
     }
   }
   if (options.parts.contains(Step::Part::kTopics) && options.pruned.contains("topics")) {
-    const auto all = all_topics(connection);
-    if (!all) return std::unexpected(all.error());
-    for (const auto& topic : *all) {
-      if (const std::string name = topic.at("topic"); !listed.contains(name) && !is_being_deleted(connection, name)) {
-        steps.push_back(deletion_step(connection, name));
-      }
-    }
+    if (const auto planned = plan_pruning(connection, file, listed, steps); !planned)
+      return std::unexpected(planned.error());
   }
   if (!options.parts.contains(Step::Part::kDefaults) || file.defaults.empty()) return steps;
   return transformed(plan_defaults(connection, file, prunes, steps), [&steps] { return std::move(steps); });

@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import hashlib
+import json
 import signal
 import socket
 import ssl
@@ -55,7 +56,7 @@ class Rights(SecuredCase):
     @unittest.skipUnless(has_ipv6(), "needs IPv6 sockets")
     def test_names_after_two_dashes_are_stored_as_typed(self):
         node = self.start_secured()
-        self.cli(node, "acl", "add", "--deny", "--", "-shop", "read", "topic", "-logs")
+        self.cli(node, "acl", "add", "--deny", "--future-user", "--", "-shop", "read", "topic", "-logs")
         self.assertRegex(self.cli(node, "acl", "list"), r"-shop .* -logs\b")
 
     def test_a_host_is_denied_on_an_ipv6_socket(self):
@@ -120,11 +121,22 @@ class Rights(SecuredCase):
 
     def test_a_denial_that_would_match_nobody_is_refused(self):
         self.secure()
-        for written, meant in ("User:User:shop", "shop"), ("group:staff", "Group:staff"), ("shop*", "its users"):
+        for written, meant in ("User:User:shop", "shop"), ("User:user:shop", "shop"), ("group:staff", "Group:staff"), ("shop*", "its users"):
             done = self.try_cli(self.one, "acl", "add", written, "read", "topic", "logs", "--deny")
             self.assertIn(f"would match nobody; name {meant}", done.stderr)
         self.set_password("add", "User:shop", "secret")
         self.cli(self.one, "acl", "add", "User:shop", "read", "topic", "logs", "--deny")
+
+    def test_a_denial_for_an_unknown_name_is_refused_where_nobody_could_have_it(self):
+        node = self.start_secured()
+        self.cli(node, "user", "add", "intern", stdin="secret")
+        for name in "Intern", "user:Intern", "CN=intern", "oidc:intern", "Group:interns":
+            self.assertIn("Check the spelling", self.try_cli(node, "acl", "add", name, "read", "topic", "pay", "--deny").stderr, name)
+        route = "API POST /v1/acls?user=later&operation=read&resource=topic&name=pay&deny=true"
+        self.assertIn("Check the spelling", self.try_cli(node, stdin=route).stdout)
+        self.cli(node, stdin=route + "&future_user=true")
+        self.cli(node, "acl", "add", "user:intern", "read", "topic", "pay", "--deny")
+        self.assertEqual([acl["user"] for acl in json.loads(self.cli(node, "acl", "list", "--json")) if acl["deny"]], ["intern", "later"])
 
     def test_denials_leave_an_administrator_and_a_reset_removes_them(self):
         node = self.start_secured()
@@ -134,7 +146,7 @@ class Rights(SecuredCase):
                 self.assertIn("nobody could administer", self.try_cli(node, *command.split()).stderr, command)
         expect_refused("acl add * alter cluster --deny", "acl add User:root all cluster --deny")
         self.cli(node, "acl", "add", "ann", "alter", "cluster")
-        self.cli(node, "acl", "add", "ann", "all", "cluster", "--deny")
+        self.cli(node, "acl", "add", "ann", "all", "cluster", "--deny", "--future-user")
         expect_refused("acl add root alter cluster --deny", "acl remove root", "user delete root")
         self.cli(node, "acl", "add", "bob", "alter", "cluster")
         self.cli(node, "acl", "add", "root", "alter", "cluster", "--deny", "--host", "127.0.0.2")

@@ -36,6 +36,7 @@ operations = ["write"]
 resource = "transactional-id"
 name = "x y"
 deny = true
+future_user = true
 host = "0::1"
 
 [[quotas]]
@@ -78,6 +79,7 @@ class ApplyTest(NodeCase):
         self.assertEqual(tomllib.loads(dumped), self.dump(first))
         self.assertIn('config."retention.ms" = 604800000', dumped)
         until(lambda: self.try_cli(second, "user", "list").returncode == 0, "the second cluster knows its administrator")
+        self.cli(second, "user", "add", 'a "b" c', stdin="secret")
         self.apply(second, dumped)
         self.assertEqual(self.cli(second, "dump"), dumped)
         self.assertEqual(self.apply(second, self.dump(first), "--prune", "settings,topics,acls,quotas")[0], [])
@@ -97,17 +99,18 @@ class ApplyTest(NodeCase):
         self.apply(node, {"topics": [{"name": "orders#1", "absent": True}]}, "--yes", status=1)
         self.assertEqual(self.dump(node), before)
         self.assertEqual(self.apply(node, shorter, "--yes")[0], [("done", "topic new"), ("done", "topic größe")])
-        self.apply(node, small, "--prune", "settings,topics,acls,quotas", "--yes")
+        others = {"acls": [write("ann")], "quotas": [{"user": "ann", "producer_byte_rate": 1}]}
+        self.apply(node, small | others, "--prune", "settings,topics,acls,quotas", "--yes")
         after = self.dump(node)
         self.assertEqual([(topic["name"], topic["partitions"], list(topic["config"])) for topic in after["topics"]],
                          [("orders", 3, ["max.message.bytes"])])
-        self.assertEqual((self.acls(node), "quotas" in after), ({"root"}, False))
+        self.assertEqual((self.acls(node), after["quotas"]), ({"root", "ann"}, others["quotas"]))
 
     def test_access_is_taken_away_first_and_given_only_if_that_succeeds(self):
         node = self.start_secured()
         self.apply(node, {"acls": [write("ann"), write("bob", operations=["read", "write"])]})
         file = {"topics": [{"name": "logs", "config": {"retention.mss": 1}}, {"name": "orders"}],
-                "acls": [write("cy"), write("bob", operations=["all"], absent=True), write("di", deny=True)]}
+                "acls": [write("cy"), write("bob", operations=["all"], absent=True), write("di", deny=True, future_user=True)]}
         self.apply(node, file, "--only", "revocations")
         self.assertEqual((self.acls(node), "topics" in self.dump(node)), ({"root", "ann", "di denied"}, False))
         for wrong, words in [(write("eve", deny=True, host="1.2.3.4 x"), "is no IP address"),
@@ -124,6 +127,58 @@ class ApplyTest(NodeCase):
         self.apply(node, {"acls": [write("cy", operations=["read"])]}, status=1, login=as_cy)
         refused = self.try_cli(node, "dump", login=as_cy)
         self.assertEqual((refused.returncode, refused.stdout), (1, ""))
+
+    def test_a_file_without_the_pruned_part_changes_nothing(self):
+        node = self.start_secured()
+        self.apply(node, FILE)
+        before, whole = self.dump(node), tomllib.loads(FILE)
+        for part in "topics", "acls", "quotas":
+            for left in {}, {part: []}, {part: [whole[part][0] | {"absent": True}]} if part != "quotas" else {}:
+                file = {name: entries for name, entries in whole.items() if name != part} | left
+                self.assertIn(f"lists no {part}", self.apply(node, file, "--prune", part, "--yes", status=2)[1])
+        self.assertEqual(self.dump(node), before)
+
+    def test_prune_spares_what_the_file_cannot_know(self):
+        node = self.start("--http-api", "full")
+        self.start_mirror(node)
+        spared = ["_schemas", "kafkasql-journal", "connect-offsets", "docker-connect-status", "app-store-changelog", "app-x-repartition",
+                  "mm2-offsets.a.internal", "schema-changes.shop", "orders.set-aside-8", "legacy-1", "failed"]
+        for topic in *spared, "orders", "old", "connections":
+            self.cli(node, "register", topic)
+        self.cli(node, stdin="QUEUE orders mail dead=failed\n")
+        file = {"topics": [{"name": "orders"}], "prune": {"keep_topic_prefixes": ["legacy-"]}}
+        changes, notes = self.apply(node, file, "--prune", "topics", "--yes")
+        self.assertEqual(changes, [("done", "topic connections"), ("done", "topic old")])
+        self.assertEqual(notes.count("--prune spares the topic"), len(spared) + 1)
+        self.assertIn("without * or blanks", self.apply(node, '[prune]\nkeep_topic_prefixes = ["legacy-*"]', status=2)[1])
+        self.assertEqual(self.apply(node, {"topics": [{"name": "_schemas", "absent": True}]}, "--yes")[0], [("done", "topic _schemas")])
+
+    def test_the_dump_of_an_open_cluster_changes_nothing(self):
+        node = self.start()
+        self.cli(node, "register", "orders")
+        self.cli(node, "user", "add", "root", "--admin", stdin=ROOT_PASSWORD)
+        self.cli(node, "acl", "add", "User:user:odd", "read", "topic", "orders")
+        (self.folder / "password").write_text(ROOT_PASSWORD)
+        as_root = ["--user", "root", "--password-file", self.folder / "password"]
+        self.assertEqual(self.apply(node, self.cli(node, "dump"), "--prune", "settings,topics,acls,quotas", login=as_root)[0], [])
+        self.cli(node, "put", "orders", "x")
+        self.apply(node, {"acls": [write("ANONYMOUS", operations=["all"], name="*", absent=True)]}, login=as_root)
+        self.assertIn("log in first", self.try_cli(node, "put", "orders", "x").stderr)
+
+    def test_a_dry_run_fails_as_the_real_one_does(self):
+        node = self.start_secured()
+        self.cli(node, "user", "add", "intern", stdin="secret")
+        denied = [write("intern", name="secret*"), *map(write, ["Group:*", "oidc:*", "group:dev", "Intern"])]
+        files = [{"acls": [write("ann"), acl | {"deny": True}]} for acl in denied]
+        files += [{"quotas": [quota]} for quota in ({"user": "intern", "connection_creation_rate": 1}, {"ip": "host", "connection_creation_rate": 1})]
+        files += [{"acls": [write("*", operations=["alter"], deny=True)], "topics": [{"name": "orders", "partitions": 2}]}]
+        self.cli(node, "register", "orders")
+        for file in files:
+            before = self.dump(node)
+            planned, foreseen = self.apply(node, file, "--dry-run", status=1)
+            self.assertEqual(self.dump(node), before)
+            done, errors = self.apply(node, file, status=1)
+            self.assertEqual(([(outcome.replace("planned", "done"), subject) for outcome, subject in planned], foreseen), (done, errors))
 
     def test_files_as_people_save_them(self):
         node, path = self.start(), self.folder / "my cluster.txt"

@@ -23,7 +23,7 @@ class AccessTest(MirrorCase, VersionsCase):
         for topic in ("shop-a", "shop-secret", "own"):
             self.cli(self.source, "produce", topic, stdin="one\n")
         for acl in ("shop read topics shop-", "shop read topic own", "shop all cluster", "other read topic own",
-                    "* read topic shop-secret --deny", "third read topic own --deny"):
+                    "* read topic shop-secret --deny", "third read topic own --deny --future-user"):
             self.cli(self.source, "acl", "add", *acl.split())
         self.add("--credentials", "old", "--acls", "shop", "--exclude", "shop-secret")
         self.cli(self.target, "register", "shop-secret")
