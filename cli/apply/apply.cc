@@ -98,7 +98,7 @@ std::string_view missing_part(const ClusterFile& file, const std::vector<Step>& 
 }
 
 /// A node that accepts certificates cannot tell a misspelt name from that of a certificate.
-void note_denied_strangers(client::Connection& connection, const ClusterFile& file, const std::vector<Step>& steps) {
+void note_unknown_denied(client::Connection& connection, const ClusterFile& file, const std::vector<Step>& steps) {
   std::set<std::string> names;
   for (const Step& step : steps) {
     const bool is_added = step.change.kind == Change::Kind::kCreated && step.mistake.empty();
@@ -196,7 +196,7 @@ ExitStatus run_apply(client::Connection& connection, const ApplyOptions& options
     return report(ExitStatus::kRefused, "nothing was changed, since this deletes records: say --yes when it is meant");
   }
   if (!options.dry_run) run_steps(connection, *steps, false);
-  note_denied_strangers(connection, *file, *steps);
+  note_unknown_denied(connection, *file, *steps);
   return print_outcome(*steps, options);
 }
 

@@ -187,8 +187,8 @@ client::Result<std::vector<Step>> plan_topics(client::Connection& connection, co
     }
   }
   if (options.parts.contains(Step::Part::kTopics) && options.pruned.contains("topics")) {
-    if (const auto planned = plan_pruning(connection, file, listed, steps); !planned)
-      return std::unexpected(planned.error());
+    const auto planned = plan_pruning(connection, file, listed, steps);
+    if (!planned) return std::unexpected(planned.error());
   }
   if (!options.parts.contains(Step::Part::kDefaults) || file.defaults.empty()) return steps;
   return transformed(plan_defaults(connection, file, prunes, steps), [&steps] { return std::move(steps); });

@@ -153,8 +153,9 @@ io::Flow<ChangedAcls> change_some_acls(Call call, AclChange change, std::vector<
     const std::span<const metadata::Acl> left = std::span(acls).subspan(changed.count);
     const auto some = left.first(add_acls(change, left, *command.mutable_change_rights()));
     changed.rest = check_no_lockout(*call.metadata.view(), command);
-    if (changed.rest && call.validate_only)
+    if (changed.rest && call.validate_only) {
       changed.rest = check_applies(*call.metadata.view(), command.change_rights());
+    }
     if (changed.rest) changed.rest = co_await propose(call, fixed_plan(std::move(command)));
     if (changed.rest) changed.count += some.size();
     if (!call.change.empty()) continue;

@@ -121,7 +121,8 @@ class Rights(SecuredCase):
 
     def test_a_denial_that_would_match_nobody_is_refused(self):
         self.secure()
-        for written, meant in ("User:User:shop", "shop"), ("User:user:shop", "shop"), ("group:staff", "Group:staff"), ("shop*", "its users"):
+        for written, meant in (("User:User:shop", "shop"), ("User:user:shop", "shop"), ("group:staff", "Group:staff"),
+                               ("shop*", "its users")):
             done = self.try_cli(self.one, "acl", "add", written, "read", "topic", "logs", "--deny")
             self.assertIn(f"would match nobody; name {meant}", done.stderr)
         self.set_password("add", "User:shop", "secret")

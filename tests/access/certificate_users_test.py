@@ -8,7 +8,7 @@ from acls_test import DENY, READ, TOPIC_AUTHORIZATION_FAILED, WRITE, SecuredCase
 from kafka_port import batch
 from kafka_versions import VersionsCase
 from node_case import ROOT_PASSWORD
-from nodes import until
+from nodes import Client, until
 
 
 class CertificateUsers(SecuredCase, VersionsCase):
@@ -74,8 +74,9 @@ class CertificateUsers(SecuredCase, VersionsCase):
     def test_a_name_that_is_not_its_own_allows_nothing(self):
         for name in "Users", "ANONYMOUS", "oidc:ann", "Group:staff", "@partner:ann", "User:ann", "host.example":
             self.assertEqual(self.grant(name, WRITE), 0)
-        for subject in ("/DC=example/CN=Users/UID=ann", "/UID=ann/CN=Users/DC=example", "/O=Shop/CN=Users+UID=ann", "/O=Shop/CN=Users/OU=ann",
-                        "/CN=Users/O=Shop/serialNumber=7", "/CN=ANONYMOUS", "/CN=oidc:ann", "/CN=Group:staff", "/CN=@partner:ann", "/CN=User:ann"):
+        for subject in ("/DC=example/CN=Users/UID=ann", "/UID=ann/CN=Users/DC=example", "/O=Shop/CN=Users+UID=ann",
+                        "/O=Shop/CN=Users/OU=ann", "/CN=Users/O=Shop/serialNumber=7", "/CN=ANONYMOUS", "/CN=oidc:ann",
+                        "/CN=Group:staff", "/CN=@partner:ann", "/CN=User:ann"):
             self.assertFalse(self.writes(self.show(subject)), subject)
         self.assertFalse(self.writes(self.show("/UID=ann", "DNS:host.example")))
         self.assertFalse(self.writes(self.show("/", "DNS:ANONYMOUS")))
@@ -102,19 +103,24 @@ class CertificateUsers(SecuredCase, VersionsCase):
         self.show("/OU=a/CN=shop")
         self.as_app("topic", "delete", "logs", "--yes")
         self.await_log(self.one, '"user":"CN=shop,OU=a"')
-        self.assertIn('"allowed":true', self.cli(self.one, stdin="API GET /v1/acls/check?user=CN%3Dshop,OU%3Da&operation=write&resource=topic&name=logs"))
+        question = "API GET /v1/acls/check?user=CN%3Dshop,OU%3Da&operation=write&resource=topic&name=logs"
+        self.assertIn('"allowed":true', self.cli(self.one, stdin=question))
 
     def test_its_dead_letters_wait_once_a_user_with_a_password_has_its_name(self):
         self.assertEqual(self.root.create("dead"), 0)
         self.grant("shop", READ)
         self.grant("shop", WRITE, name="dead")
         self.cli(self.one, "acl", "add", "shop", "read", "group", "mail")
+        for resource in "topic logs", "group mail":
+            self.cli(self.one, "acl", "add", "ANONYMOUS", "read", *resource.split())
         self.show("/O=Example/CN=shop")
         self.http("PUT", "topics/logs/groups/mail?tries=1&dead=dead")
 
         def fail_record(offset):
-            for request in "PUT logs job", "API POST /v1/topics/logs/groups/mail/lease", f"NACK logs mail {offset}":
-                self.cli(self.one, stdin=request)
+            self.cli(self.one, "put", "logs", "job")
+            worker = Client([self.one])
+            worker.ask("LEASE logs mail")
+            worker.ask(f"NACK logs mail {offset}")
         fail_record(0)
         until(lambda: self.cli(self.one, "tail", "dead") == "job\n", "the first dead letter moves")
         self.set_password("add", "shop", "secret")

@@ -79,7 +79,8 @@ class AnnouncedChanges(QueueCase):
         self.assertIn("has 1 member", Client([self.server]).once("API DELETE /v1/groups/mail").decode())
         offsets = {"GroupId": "mail", "Topics": [{"TopicName": "jobs", "Partitions": [{"StartOffset": 5}]}]}
         self.assertEqual(client.ask("AlterShareGroupOffsets", 0, offsets)["ErrorCode"], NON_EMPTY_GROUP)
-        self.assertEqual(client.ask("DeleteShareGroupOffsets", 0, {"GroupId": "mail", "Topics": [{"TopicName": "jobs"}]})["ErrorCode"], NON_EMPTY_GROUP)
+        topics = {"GroupId": "mail", "Topics": [{"TopicName": "jobs"}]}
+        self.assertEqual(client.ask("DeleteShareGroupOffsets", 0, topics)["ErrorCode"], NON_EMPTY_GROUP)
         self.assertEqual(client.ask("DeleteGroups", 2, {"GroupsNames": ["mail"]})["Results"][0]["ErrorCode"], NON_EMPTY_GROUP)
         self.assertIn("Records skipped: 5", self.say("group reset mail --to latest --dry-run"))
         self.await_figures(lag_records=5)
@@ -98,7 +99,8 @@ class AnnouncedChanges(QueueCase):
             worker.acknowledge(worker.take(partition), REJECT)
         until(lambda: self.try_cli(self.server, "tail", "dead").stdout.count("\n") == 4, "all are dead letters")
         self.http("POST", "topics/jobs/groups/mail/redrive?offsets=0-3")
-        self.assertEqual([self.say(f"tail jobs -p {partition}") for partition in range(4)], [f"{partition}\n" * 2 for partition in range(4)])
+        for partition in range(4):
+            self.assertEqual(self.say(f"tail jobs -p {partition}"), f"{partition}\n" * 2)
 
     def test_the_last_acl_without_a_login_names_its_consequence(self):
         self.say("register t")

@@ -170,7 +170,7 @@ class ApplyTest(NodeCase):
         self.cli(node, "user", "add", "intern", stdin="secret")
         denied = [write("intern", name="secret*"), *map(write, ["Group:*", "oidc:*", "group:dev", "Intern"])]
         files = [{"acls": [write("ann"), acl | {"deny": True}]} for acl in denied]
-        files += [{"quotas": [quota]} for quota in ({"user": "intern", "connection_creation_rate": 1}, {"ip": "host", "connection_creation_rate": 1})]
+        files += [{"quotas": [whose | {"connection_creation_rate": 1}]} for whose in ({"user": "intern"}, {"ip": "host"})]
         files += [{"acls": [write("*", operations=["alter"], deny=True)], "topics": [{"name": "orders", "partitions": 2}]}]
         self.cli(node, "register", "orders")
         for file in files:

@@ -26,7 +26,8 @@ class DyingReaders(NodeCase):
 
     def begin(self, words, stdout, **how):
         """Takes the descriptor `stdout` over."""
-        program = subprocess.Popen([WALRUS_CLI, "--addr", f"127.0.0.1:{self.one.port}", *words], stdout=stdout, stderr=subprocess.DEVNULL, **how)
+        command = [WALRUS_CLI, "--addr", f"127.0.0.1:{self.one.port}", *words]
+        program = subprocess.Popen(command, stdout=stdout, stderr=subprocess.DEVNULL, **how)
         self.addCleanup(program.wait)
         self.addCleanup(program.kill)
         os.close(stdout)

@@ -221,10 +221,14 @@ class Groups(VersionsCase):
         for name, kind in (("audit", "consumer"), ("mail", "share")):
             group = http(node, f"topics/jobs/groups/{name}")
             self.assertEqual((group["type"], group["assignments"][0]["partitions"]), (kind, [0]))
-        self.assertIn("has 1 members", self.try_cli(node, "group", "seek", "jobs", "audit", "2").stderr)
+        for name in "audit", "mail":
+            self.assertIn("has 1 member", self.try_cli(node, "group", "seek", "jobs", name, "2").stderr)
         self.join([node], MemberEpoch=-1)
+        member = {"GroupId": "mail", "MemberId": "a"}
+        self.at_coordinator([node], "ShareGroupHeartbeat", member | {"MemberEpoch": -1})
         for name in ("audit", "mail", "old", "reader", "workers"):
             self.cli(node, "group", "seek", "jobs", name, "2")
+        self.at_coordinator([node], "ShareGroupHeartbeat", member | {"SubscribedTopicNames": ["jobs"]})
         self.assertEqual([" ".join(line.split()) for line in self.cli(node, "group", "list").splitlines()],
                          ["GROUP TOPIC KIND MEMBERS LAG", "audit jobs consumer 0 1", "mail jobs share 1 1", "old jobs kafka 0 1",
                           "reader jobs cursor - 1", "workers jobs queue - 1"])

@@ -63,7 +63,8 @@ class AccessTest(MirrorCase, VersionsCase):
         self.cli(self.target, "acl", "add", "bob", "read", "topic", "own")
         self.cli(self.target, "user", "add", "local", "--admin", stdin="secret")
         before = acls()
-        self.mirror("reverse", "m", "--source", f"127.0.0.1:{self.source.kafka_port}", "--refresh-ms", "200", "--topics", "pay", "--acls", ".*")
+        source = f"127.0.0.1:{self.source.kafka_port}"
+        self.mirror("reverse", "m", "--source", source, "--refresh-ms", "200", "--topics", "pay", "--acls", ".*")
         for acl in "read topic pay", "read group billing", "delete topic pay --deny":
             self.cli(self.source, "acl", "remove", "bob", *acl.split())
         left = [acl for acl in before if acl not in ("bob write pa", "bob read pay", "bob read billing")]

@@ -29,12 +29,12 @@ TEST_F(SecuredNode, ServesItsUsersWhatTheirRightsAllow) {
   EXPECT_THAT(node_.errors(), testing::Not(testing::AnyOf(HasSubstr("secret"), HasSubstr("changed"))));
 }
 
-TEST_F(SecuredNode, TakesTheNameInACertificateForTheUser) {
+TEST_F(SecuredNode, TakesTheSubjectOfACertificateForTheUser) {
   certificates_.make({.name = "shop", .ca = "clients", .hosts = ""});
   expect_done(cli({"topic", "create", "orders"}));
   const std::vector<std::string> put = {
       "--tls-cert", certificates_.certificate("shop"), "--tls-key", certificates_.key("shop"), "put", "orders", "one"};
-  EXPECT_THAT(cli_as("", "", put).errors, HasSubstr("user shop has no right to write topic orders"));
+  EXPECT_THAT(cli_as("", "", put).errors, HasSubstr("user CN=shop has no right to write topic orders"));
   const std::vector<std::string> produce = {put[0], put[1], put[2], put[3], "produce", "orders"};
   EXPECT_THAT(cli_as("", "", produce, "x\n").errors, HasSubstr("It needs the ACL 'write topic orders'"));
   expect_done(cli({"acl", "add", "shop", "write", "topic", "orders"}));

@@ -79,7 +79,7 @@ TEST_F(LoginTest, GroupsThatAreNotStoredAreNotTakenForHarmless) {
 
   grant("Group:38", "write topic=orders");
   const metadata::QueueSettings queue{
-      .dead_topic = "dead", .dead_topic_set_by = Principal{.user = "root"}, .subscriber = stored};
+      .dead_topic = "dead", .dead_topic_set_by = Principal{.user = "root", .by_password = true}, .subscriber = stored};
   const Status moves = check_dead_letters(*client_.view(), "orders", queue);
   EXPECT_THAT(moves ? "" : moves.error().detail, testing::HasSubstr("not all are stored"));
 

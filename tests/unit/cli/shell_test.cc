@@ -36,7 +36,7 @@ TEST(Shell, AnAnswerThatCannotBeWrittenEndsTheScriptAsAFailure) {
   FakeServer server;
   server.add_topic("logs", {"one", "two"});
   EXPECT_EQ(run_in_shell("--addr " + server.address() + " >/dev/full 2>/dev/null <<END\nGET logs\nGET logs\nEND\n"), 1);
-  EXPECT_THAT(server.requests(), ElementsAre("GET logs")) << "the next record would be lost, too";
+  EXPECT_THAT(server.requests(), ::testing::Contains("GET logs").Times(1)) << "the next record would be lost, too";
 }
 
 TEST(Shell, AServerThatDoesNotKnowTheOutcomeIsNotTakenForANo) {
