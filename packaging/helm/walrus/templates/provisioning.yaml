@@ -22,7 +22,7 @@ is outdated stops between them.
 {{- $user := trimPrefix "User:" .user }}
 {{- $key := list (empty .deny) $user .resource .name .prefix (.host | default "*") | toJson }}{{/* DENYs sort first */}}
 {{- if and (not .absent) (not .deny) (has $user $deleted) }}{{ $steps = append $steps (list "skip" (toJson .)) }}
-{{- else }}{{ $_ := set $files $key (append (get $files $key | default list) .) }}
+{{- else }}{{ $_ := set $files $key (append (get $files $key | default list) (empty .deny | ternary . (merge (dict "future_user" true) .))) }}
 {{- end }}
 {{- end }}
 {{- range $acls := $files }}
