@@ -318,7 +318,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
     send(notices, fail(error));
   }
 
-  void on_file_complete(std::uint64_t file) override { flusher_.on_file_complete(file); }
+  void on_file_complete(std::uint64_t file) override { flusher_.log_files().on_file_complete(file); }
   void on_quiet() override { flusher_.on_quiet(); }
 
   /// The watchers and callbacks to run once all state is consistent.

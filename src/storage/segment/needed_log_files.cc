@@ -1,6 +1,7 @@
 #include "storage/segment/needed_log_files.h"
 
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <utility>
 
@@ -8,6 +9,25 @@
 #include "base/log.h"
 
 namespace walrus::storage {
+namespace {
+
+/// A slow WAL waits this long for each segment before it has them synced, which bounds the rate of those syncs.
+constexpr auto kSlowWalDelayPerSegment = std::chrono::milliseconds(100);
+
+}  // namespace
+
+/// Segments with data in the newest complete files are left to later calls: they may still get more, which the same
+/// sync then covers. But after a burst the next call may be hours away, and small writes keep the WAL from being quiet.
+void NeededLogFiles::on_file_complete(std::uint64_t file) {
+  const std::uint64_t kept = worth_keeping();
+  const std::uint64_t below = std::max(file + 1 - std::min(file + 1, kept), std::min(file + 1, wal_.erased_below()));
+  if (below > 0) sync_below_(below);
+  release();
+  if (kept == 1 || stopped_) return slow_wal_.cancel();
+  const io::Duration delay =
+      std::max<io::Duration>(context_->options.wal_quiet_delay, kSlowWalDelayPerSegment * most_segments());
+  slow_wal_ = context_->loop.after(delay, [this, file] { sync_below_(file); });
+}
 
 void NeededLogFiles::mark(const SegmentPtr& segment, std::uint64_t file) {
   if (!segment->flush_state().log_marks.add(file, segment->write_limit())) return;
@@ -34,9 +54,14 @@ std::vector<NeededLogFiles::SegmentPtr> NeededLogFiles::segments_in(std::uint64_
   return segments;
 }
 
-std::uint64_t NeededLogFiles::worth_keeping() const {
+std::size_t NeededLogFiles::most_segments() const {
   std::size_t segments = 0;
   for (const auto& [number, file] : files_) segments = std::max(segments, file.segments);
+  return segments;
+}
+
+std::uint64_t NeededLogFiles::worth_keeping() const {
+  const std::size_t segments = most_segments();
   const std::uint64_t worth = segments * context_->options.segment_worth_sync_bytes / context_->options.wal_file_bytes;
   return std::clamp<std::uint64_t>(worth, 1, limits::kWalMaxKeptFiles);
 }

@@ -3,10 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
+#include <utility>
 #include <vector>
 
+#include "io/loop.h"
 #include "storage/segment/local_segment.h"
 
 namespace walrus::storage {
@@ -15,7 +18,14 @@ class NeededLogFiles {
  public:
   using SegmentPtr = std::shared_ptr<LocalSegment>;
 
-  NeededLogFiles(std::shared_ptr<SegmentContext> context, WalWriter& wal) : context_(std::move(context)), wal_(wal) {}
+  /// Syncs the segments that segments_in() names.
+  using SyncBelow = std::function<void(std::uint64_t below)>;
+
+  NeededLogFiles(std::shared_ptr<SegmentContext> context, WalWriter& wal, SyncBelow sync_below)
+      : context_(std::move(context)), wal_(wal), sync_below_(std::move(sync_below)) {}
+
+  /// The WAL adds nothing more to this file.
+  void on_file_complete(std::uint64_t file);
 
   /// Recovery needs `file` of the WAL until the segment is synced up to its present write limit.
   void mark(const SegmentPtr& segment, std::uint64_t file);
@@ -31,7 +41,10 @@ class NeededLogFiles {
   /// Releases the WAL files that are not needed, after the names of new segment files are durable.
   void release() { release(SIZE_MAX); }
   /// For a clean stop, which releases the files by itself: release() does nothing from now on.
-  void stop() { stopped_ = true; }
+  void stop() {
+    stopped_ = true;
+    slow_wal_.cancel();
+  }
   /// Makes durable the other state that only the WAL files below `number` have: the names of segment files, their
   /// lengths, and promises.
   Status before_release(std::uint64_t number);
@@ -47,12 +60,16 @@ class NeededLogFiles {
     std::vector<SegmentPtr> to_sync;  ///< segments with data in it that segments_in() has yet to hand out
   };
 
+  /// Of the file that has the most.
+  std::size_t most_segments() const;
   void release(std::size_t unsynced_before);
   void sync_directories_first();
   void keep_files(const Error& error);
 
   const std::shared_ptr<SegmentContext> context_;
   WalWriter& wal_;
+  const SyncBelow sync_below_;
+  io::Timer slow_wal_;
   std::map<std::uint64_t, File> files_;  // by number
   std::uint64_t released_below_ = 0;
   bool syncs_directories_ = false;

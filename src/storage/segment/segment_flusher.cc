@@ -32,7 +32,10 @@ bool needs_only_small_write(LocalSegment& segment) {
 }  // namespace
 
 SegmentFlusher::SegmentFlusher(std::shared_ptr<SegmentContext> context, WalWriter& wal)
-    : context_(std::move(context)), wal_(wal), space_(context_->options.volume), log_files_(context_, wal) {}
+    : context_(std::move(context)),
+      wal_(wal),
+      space_(context_->options.volume),
+      log_files_(context_, wal, [this](std::uint64_t below) { sync_what_is_in(below); }) {}
 
 void SegmentFlusher::on_durable(const SegmentPtr& segment, std::uint64_t file, std::uint64_t bytes) {
   FlushState& state = segment->flush_state();
@@ -65,15 +68,6 @@ void SegmentFlusher::write_oldest() {
     segment->flush_state().waiting.reset();
     if (segment->unwritten() > 0) return want_write(segment);
   }
-}
-
-/// Segments with data in the newest complete files are left to later calls: they may still get more, which the same
-/// sync then covers.
-void SegmentFlusher::on_file_complete(std::uint64_t file) {
-  const std::uint64_t kept = log_files_.worth_keeping();
-  const std::uint64_t below = std::max(file + 1 - std::min(file + 1, kept), std::min(file + 1, wal_.erased_below()));
-  if (below > 0) sync_what_is_in(below);
-  log_files_.release();
 }
 
 void SegmentFlusher::on_quiet() {

@@ -42,8 +42,6 @@ class SegmentFlusher {
   void on_truncated(const SegmentPtr& segment, std::uint64_t file);
   /// These `bytes`, given to on_durable() earlier, are written now, or need not be written any more.
   void no_longer_unwritten(LocalSegment& segment, std::uint64_t bytes);
-  /// The WAL adds nothing more to this file.
-  void on_file_complete(std::uint64_t file);
   /// Nothing was written to the WAL for a while: everything in memory goes to the segment files.
   void on_quiet();
   /// Writes, or writes and syncs, what is durable of the segment now.

@@ -1,6 +1,7 @@
 #include "storage/wal/wal_files.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/assert.h"
 #include "base/log.h"
@@ -18,6 +19,9 @@ constexpr std::uint64_t kMinReplacementBytes = 256 * limits::kKiB;
 
 /// The size of a write of zeros while enough space is ready. It is small because groups wait for all earlier I/O.
 constexpr std::uint64_t kGentleStepBytes = 256 * limits::kKiB;
+
+/// Files are released in bunches, so a busy WAL can tell only after this many which spare ones it does not need.
+constexpr std::uint64_t kFilesPerTrim = 2 * limits::kWalBusySpareFiles;
 
 constexpr std::uint64_t round_up(std::uint64_t bytes) {
   constexpr std::uint64_t kBlock = limits::kDirectAlignment;
@@ -103,6 +107,7 @@ bool WalFiles::make_ready(std::size_t bytes, std::uint64_t group) {
   current_->number = next_number_++;
   current_->first_group = group;
   current_->position = 0;
+  trim_unused_spares();
   return true;
 }
 
@@ -185,12 +190,27 @@ void WalFiles::announced(std::uint64_t first_live_file) {
   trim_when_quiet();
 }
 
+/// While small writes go on, the last full file stays needed until the next one is full. It then becomes spare.
+std::size_t WalFiles::spares_at_rest() const {
+  const std::size_t full = live_.size() + retired_.size();
+  return full < spare_files_ ? spare_files_ - full : std::min<std::size_t>(spare_files_, 1);
+}
+
 void WalFiles::trim_when_quiet() {
-  if (spare_.size() <= spare_files_ || trim_timer_.armed()) return;
+  if (spare_.empty() || trim_timer_.armed() || spare_.size() <= spares_at_rest()) return;
   trim_timer_ = loop_.after(quiet_delay_, [this, begun = next_number_] {
     if (begun != next_number_) return trim_when_quiet();
-    for (; spare_.size() > spare_files_; spare_.pop_back()) discard(spare_.back());
+    for (; spare_.size() > spares_at_rest(); spare_.pop_back()) discard(spare_.back());
   });
+}
+
+void WalFiles::trim_unused_spares() {
+  fewest_spares_ = std::min(fewest_spares_, spare_.size());
+  if (next_number_ % kFilesPerTrim != 0) return;
+  for (std::size_t unused = std::exchange(fewest_spares_, SIZE_MAX); unused > spare_files_; --unused) {
+    discard(spare_.back());
+    spare_.pop_back();
+  }
 }
 
 /// A file that cannot be deleted now is found by the next start, which retries.

@@ -7,8 +7,9 @@
 //
 // Happy path: take() returns the location of the next group. When the current file is full the WAL continues in a spare
 // one. release_below() says which files are not needed any more. Once a durable group says so too (announced()), they
-// are spare again, or deleted when there are enough: kWalBusySpareFiles while the WAL moves on, wal_spare_files once it
-// has begun no new file for EngineOptions::wal_quiet_delay.
+// are spare again, or deleted when there are kWalBusySpareFiles. Once the WAL has begun no new file for
+// EngineOptions::wal_quiet_delay, it keeps wal_spare_files besides the current one, and full files that are still
+// needed count among them. While it moves on, it deletes the spare files that it has not needed for many files.
 //
 // On a full volume the WAL still gets small entries: promises, removals, markers. For them it moves to the next file
 // where the current file's zeros end, so that it cycles through its existing files and does not grow into the reserve.
@@ -20,6 +21,8 @@
 // Loop thread only.
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -137,7 +140,9 @@ class WalFiles {
   std::uint64_t current_target() const;
   std::uint64_t spare_target() const;
   void discard(const SlotPtr& slot);
+  std::size_t spares_at_rest() const;
   void trim_when_quiet();
+  void trim_unused_spares();
 
   io::Disk& disk_;
   io::Loop& loop_;
@@ -158,6 +163,7 @@ class WalFiles {
   std::deque<SlotPtr> spare_;    // for later use; the files with the most prewritten space first
   std::uint64_t next_number_ = 1;
   std::uint64_t next_slot_ = 1;
+  std::size_t fewest_spares_ = SIZE_MAX;  // in the current period of trim_unused_spares()
   std::uint64_t last_group_bytes_ = 0;
   std::uint64_t wanted_ = 0;      // size of the group that take() had no space for; 0 when there is none
   bool wanted_in_spare_ = false;  // that group does not fit into the current file
