@@ -10,9 +10,11 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "base/ip_address.h"
 #include "io/hang_up.h"
+#include "net/receive_buffer.h"
 
 namespace walrus::net {
 
@@ -23,8 +25,6 @@ using security::TlsSession;
 namespace {
 
 constexpr int kReadsBeforeClose = 8;
-/// With a receive buffer for fewer segments, the sender would wait for its timers.
-constexpr int kMinBufferedSegments = 2;
 
 constinit thread_local io::LinkBytes moved_by_thread;
 
@@ -186,37 +186,35 @@ void Socket::limit_buffers(std::optional<std::size_t> bytes) {
 }
 
 void Socket::throttle_receiving(std::optional<std::size_t> bytes) {
-  if (bytes == throttled_buffer_) return;
-  if (!throttled_buffer_) unthrottled_buffer_ = static_cast<std::size_t>(memory_of(descriptor_)[SK_MEMINFO_RCVBUF]);
-  throttled_buffer_ = bytes;
-  fix_receive_buffer(std::min(bytes.value_or(unthrottled_buffer_), max_receive_buffer_));
-  // The kernel lowers its limit on the window with the buffer, but does not raise it again.
-  set_option(descriptor_, IPPROTO_TCP, TCP_WINDOW_CLAMP, memory_of(descriptor_)[SK_MEMINFO_RCVBUF]);
-  if (!bytes) let_kernel_size_receive_buffer();
+  if (bytes == std::exchange(throttled_buffer_, bytes)) return;
+  if (!bytes) return let_kernel_size_receive_buffer();
+  fix_receive_buffer(std::min(*bytes, max_receive_buffer_));
 }
 
+/// The kernel enlarges a buffer only when the other side sends faster than ever, so it first gets its own size back.
 void Socket::let_kernel_size_receive_buffer() {
-  const bool is_possible = set_option(descriptor_, SOL_SOCKET, SO_BUF_LOCK, 0);  // from Linux 5.14 on
-  if (!is_possible && max_receive_buffer_ != SIZE_MAX) return fix_receive_buffer(max_receive_buffer_);
-  cap_receive_buffer();
+  if (kernels_buffer_ == 0) return cap_receive_buffer();
+  fix_receive_buffer(std::min(kernels_buffer_, max_receive_buffer_));
+  if (kernels_buffer_ >= max_receive_buffer_) return;
+  if (unlock_receive_buffer(descriptor_)) {
+    kernels_buffer_ = 0;
+    cap_receive_buffer();
+  } else if (max_receive_buffer_ != SIZE_MAX) {
+    fix_receive_buffer(max_receive_buffer_);
+  }
 }
 
 /// A fixed size would also be the least, and let each client send that much before the node has read any of it. So the
 /// kernel goes on sizing the buffer, until it has grown beyond the limit.
 void Socket::cap_receive_buffer() {
   bytes_until_cap_ = max_receive_buffer_ / 4;
-  if (std::cmp_greater_equal(memory_of(descriptor_)[SK_MEMINFO_RCVBUF], max_receive_buffer_)) {
-    fix_receive_buffer(max_receive_buffer_);
-  }
+  if (receive_buffer_size(descriptor_) >= max_receive_buffer_) fix_receive_buffer(max_receive_buffer_);
 }
 
 void Socket::fix_receive_buffer(std::size_t bytes) {
   bytes_until_cap_ = SIZE_MAX;
-  tcp_info info{};
-  socklen_t size = sizeof info;
-  ::getsockopt(descriptor_, IPPROTO_TCP, TCP_INFO, &info, &size);
-  const int wanted = std::max(static_cast<int>(bytes), kMinBufferedSegments * static_cast<int>(info.tcpi_advmss));
-  set_option(descriptor_, SOL_SOCKET, SO_RCVBUF, wanted / 2);  // the kernel doubles it
+  if (kernels_buffer_ == 0) kernels_buffer_ = receive_buffer_size(descriptor_);
+  lock_receive_buffer(descriptor_, bytes);
 }
 
 std::size_t Socket::kernel_bytes() const {

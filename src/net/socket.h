@@ -163,7 +163,7 @@ class Socket {
   std::size_t max_receive_buffer_ = SIZE_MAX;
   std::size_t bytes_until_cap_ = SIZE_MAX;  // to read before the next look at the buffer's size
   std::optional<std::size_t> throttled_buffer_;
-  std::size_t unthrottled_buffer_ = 0;
+  std::size_t kernels_buffer_ = 0;  // the size before it was fixed; 0 while the kernel sizes it
   std::size_t written_bytes_ = 0;
 };
 
