@@ -220,7 +220,8 @@ void PutQueue::send(const metadata::PartitionInfo& partition, PutBatchPtr batch)
     }
     batch->outcome_deadline = context_.loop.turn_time() + batch->conditions.outcome_wait;
     if (!context_.leader.local(partition)) {
-      batch->sent_to = {partition.id, partition.last().leader, partition.last().epoch, position};
+      batch->sent_to = {partition.id, partition.last().leader, partition.last().epoch, position,
+                        batch->conditions.append_time_ms};
     }
     watch_delayed();
   }

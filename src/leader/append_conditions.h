@@ -21,6 +21,9 @@ struct AppendConditions {
   /// How long to wait for an outcome that is unknown at first; see append_outcomes.h.
   io::Duration outcome_wait{0};
   TransactionTicket transaction = {};  ///< of a transactional batch, which also has a producer
+  /// Gets the LogAppendTime with which the batch is stored, if the leader tells one. It is written on the loop of the
+  /// partition before the append completes, and must live until then. May be null.
+  std::int64_t* append_time_ms = nullptr;
 
   /// The leader may refuse the batch, or find it in the partition already.
   bool conditional() const { return expected_end || token || producer; }

@@ -1,6 +1,8 @@
 #include "leader/append_streams.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <memory>
 #include <utility>
 
 #include "io/message.h"
@@ -16,9 +18,10 @@ constexpr std::size_t kRecentAppends = 8;
 /// less than this has ended.
 constexpr std::uint64_t kEarlierStreams = 1 << 20;
 
-io::Message outcome_message(const Result<Offset>& first) {
+io::Message outcome_message(const Result<Offset>& first, const std::int64_t* append_time_ms = nullptr) {
   peer::OutcomeReply reply;
   if (first) reply.set_first_offset(first->value());
+  if (first && append_time_ms != nullptr) reply.set_append_time_ms(*append_time_ms);
   reply.set_not_stored(!first && first.error().code != ErrorCode::kOutcomeUnknown);
   return io::make_message(peer::OUTCOME_REPLY, reply);
 }
@@ -59,12 +62,16 @@ void AppendStreams::append(NodeId from, const io::Message& message, io::Reply re
   }
   if (request->has_token()) conditions.token = request->token();
   const auto tracked = request->outcome_wait_ms() > 0 ? std::make_shared<Appended>(request->sequence()) : nullptr;
-  replication::SegmentLeader::AppendDone done = [tracked, reply = std::move(reply)](Result<Offset> first) mutable {
-    if (tracked) tracked->outcome = outcome_message(first);
+  auto time_ms = header->log_append_time() ? std::make_unique<std::int64_t>(header->max_timestamp_ms) : nullptr;
+  conditions.append_time_ms = time_ms.get();
+  replication::SegmentLeader::AppendDone done = [tracked, time_ms = std::move(time_ms),
+                                                 reply = std::move(reply)](Result<Offset> first) mutable {
+    if (tracked) tracked->outcome = outcome_message(first, time_ms.get());
     if (tracked && tracked->waiter) std::exchange(tracked->waiter, {})(*tracked->outcome);
     if (!first) return reply(fail(first.error()));
     peer::AppendReply stored;
     stored.set_first_offset(first->value());
+    if (time_ms) stored.set_append_time_ms(*time_ms);
     reply(io::make_message(peer::APPEND_REPLY, stored));
   };
   std::string batch(message.body.view());

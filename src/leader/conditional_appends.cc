@@ -17,6 +17,8 @@ Result<bool> ConditionalAppends::refuse_or_deduplicate(const AppendConditions& c
     if (!found && !is_verdict(found.error().code)) return fail(found.error());
     // A batch that was written stays acknowledged, even if its producer or token was fenced since.
     if (found && *found) {
+      const auto stored_ms = producers_.table()->append_time_of(conditions.producer->id, **found);
+      if (stored_ms && conditions.append_time_ms != nullptr) *conditions.append_time_ms = *stored_ms;
       leader_.when_committed(**found + conditions.records,
                              [first = **found, done = std::move(done)](Status status) mutable {
                                if (!status) return done(fail(status.error()));

@@ -47,10 +47,16 @@ Result<TailRead> tail_from(const io::Message& message) {
   return TailRead::of(std::move(*batches), watermarks_in(*header, header->readable_end()));
 }
 
-Result<Offset> outcome_from(const Result<io::Message>& message) {
+/// Of an AppendReply, or of an OutcomeReply that has an offset. `append_time_ms` is as in AppendConditions.
+Offset stored_at(const auto& reply, std::int64_t* append_time_ms) {
+  if (append_time_ms != nullptr && reply.has_append_time_ms()) *append_time_ms = reply.append_time_ms();
+  return Offset(reply.first_offset());
+}
+
+Result<Offset> outcome_from(const Result<io::Message>& message, std::int64_t* append_time_ms) {
   const auto reply =
       message ? io::parse_header<peer::OutcomeReply>(*message, peer::OUTCOME_REPLY) : fail(message.error());
-  if (reply && reply->has_first_offset()) return Offset(reply->first_offset());
+  if (reply && reply->has_first_offset()) return stored_at(*reply, append_time_ms);
   if (reply && reply->not_stored()) return fail(ErrorCode::kNotLeader, "its leader has not stored it");
   return fail(ErrorCode::kOutcomeUnknown, "the topic's leader cannot tell");
 }
@@ -160,11 +166,11 @@ void LeaderClient::append(const metadata::PartitionInfo& partition, const std::s
     return;
   }
   if (Status up = reachable(partition); !up) return done(fail(up.error()));
-  auto on_reply = [done = std::move(done)](Result<io::Message> reply) mutable {
+  auto on_reply = [done = std::move(done), time_ms = conditions.append_time_ms](Result<io::Message> reply) mutable {
     if (!reply) return done(fail(reply.error()));
     auto header = io::parse_header<peer::AppendReply>(*reply, peer::APPEND_REPLY);
     if (!header) return done(fail(ErrorCode::kOutcomeUnknown, "malformed answer from the topic's leader"));
-    done(Offset(header->first_offset()));
+    done(stored_at(*header, time_ms));
   };
   auto request = request_for<peer::Append>(partition);
   request.set_stream(position.stream);
@@ -198,7 +204,7 @@ void LeaderClient::ask_for_outcome(io::Loop& loop, const SentTo& sent, io::TimeP
   request.set_sequence(sent.position.sequence);
   auto on_reply = [this, &loop, sent, deadline, done = std::move(done)](const Result<io::Message>& reply) mutable {
     // A node of an earlier version does not know this request.
-    if (reply || reply.error().code == ErrorCode::kCorrupt) return done(outcome_from(reply));
+    if (reply || reply.error().code == ErrorCode::kCorrupt) return done(outcome_from(reply, sent.append_time_ms));
     const auto pause = std::make_shared<io::Timer>();
     *pause = loop.after(kOutcomeRetryDelay,
                         guard_.wrap([this, &loop, sent, deadline, pause, done = std::move(done)]() mutable {

@@ -27,6 +27,7 @@ struct SentTo {
   NodeId leader;
   Epoch epoch;
   StreamPosition position;
+  std::int64_t* append_time_ms = nullptr;  ///< as in AppendConditions
 };
 
 class LeaderClient {

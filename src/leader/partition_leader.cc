@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "leader/append_time.h"
 #include "leader/resume_segment.h"
 #include "leader/writer_check.h"
 #include "metadata/state/partitions/known_end.h"
@@ -14,11 +15,6 @@
 #include "storage/record_batch.h"
 
 namespace walrus::leader {
-namespace {
-
-constexpr auto kIdleAfter = std::chrono::seconds(1);
-
-}  // namespace
 
 Result<std::shared_ptr<PartitionLeader>> PartitionLeader::open(const LeaderContext& context,
                                                                const metadata::PartitionInfo& partition,
@@ -110,6 +106,7 @@ Status PartitionLeader::append(std::string& batch, const AppendConditions& condi
     start_roll();
     return fail(ErrorCode::kNotLeader);
   }
+  if (topic_->options.log_append_time) WALRUS_TRY(stamp_append_time(context_, segment_, producers_, conditions, batch));
   const Offset first = leader_.end();
   if (conditions.outcome_wait > io::Duration(0)) done = awaiting_outcome(conditions, std::move(done));
   if (const Status appended = leader_.append(batch, conditions.records, done); !appended) {

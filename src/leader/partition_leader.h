@@ -22,6 +22,7 @@
 // Loop thread only.
 #pragma once
 
+#include <chrono>
 #include <memory>
 #include <span>
 #include <string>
@@ -137,6 +138,8 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   void request_failover(std::string_view why);
   void ask_for_recovery();
   void stop_rolling();
+
+  static constexpr auto kIdleAfter = std::chrono::seconds(1);
 
   enum class State {
     kLeading,

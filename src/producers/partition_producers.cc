@@ -86,6 +86,11 @@ Result<ProducerTable*> PartitionProducers::load() {
   return fail(ErrorCode::kUnavailable, "what its producers wrote is being read");
 }
 
+Result<std::int64_t> PartitionProducers::last_append_time() {
+  if (!owns_table()) WALRUS_TRY(load());
+  return snapshot_->last_append_ms;
+}
+
 void PartitionProducers::take_table() {
   const metadata::ViewPtr view = context_.metadata.view();
   const metadata::PartitionPtr partition = view->find_partition(segment_.partition);

@@ -42,6 +42,8 @@ class PartitionProducers {
   ProducerTable* table() { return snapshot_ ? &snapshot_->table : nullptr; }
   /// Returns the table. kUnavailable while it catches up with the log; kNotLeader once another node leads.
   Result<ProducerTable*> load();
+  /// As ProducerSnapshot::last_append_ms, with the errors of load().
+  Result<std::int64_t> last_append_time();
   /// `loaded` runs when the table has caught up, possibly within load() or check().
   void on_loaded(std::function<void()> loaded) { loaded_ = std::move(loaded); }
   /// Forgets Kafka producers that have expired. To be called periodically.

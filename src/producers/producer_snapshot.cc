@@ -27,7 +27,7 @@ std::uint64_t registration_in(const metadata::View& view, const ProducerStamp& s
 
 void ProducerSnapshot::note(const storage::BatchHeader& header, std::string_view batch,
                             metadata::MetadataClient& metadata, io::TimePoint when) {
-  end.offset = header.end_offset();
+  pass(header);
   if (header.control() && header.transactional()) {
     if (const auto marker = storage::parse_marker(batch)) {
       table.transactions().note_marker(marker->producer, marker->serial, header.base_offset);
@@ -40,7 +40,8 @@ void ProducerSnapshot::note(const storage::BatchHeader& header, std::string_view
   if (header.transactional()) table.transactions().note_batch(stamp->id, header.base_offset);
   const std::uint64_t registered = is_kafka_producer(stamp->id) ? 0 : registration_in(*metadata.view(), *stamp);
   // Even if records were removed from the batch, the sequence continues after its original last record.
-  table.note(*stamp, header.last_offset_delta + 1, header.base_offset, registered, when, header.max_timestamp_ms);
+  table.note(*stamp, header.last_offset_delta + 1, header.base_offset, registered, when, header.max_timestamp_ms,
+             header.log_append_time());
 }
 
 bool ProducerSnapshot::follow(const metadata::PartitionInfo& partition) {
@@ -81,6 +82,7 @@ void ProducerSnapshot::forget_finished(const metadata::View& view, const metadat
 
 void ProducerSnapshot::write(peer::ProducersReply& to, PartitionId partition, io::TimePoint now) const {
   table.write(to, now);
+  to.set_last_append_ms(last_append_ms);
   peer::ProducersReply::End& written = *to.mutable_end();
   written.set_topic_id(partition.value());
   written.set_segment_id(end.segment.value());
@@ -93,7 +95,7 @@ Result<ProducerSnapshot> ProducerSnapshot::read(const peer::ProducersReply& from
                         Offset(from.end().offset())};
   if (end.offset < end.base || end.in_cleaned_segment()) return fail(ErrorCode::kCorrupt, "its position is impossible");
   WALRUS_ASSIGN(ProducerTable table, ProducerTable::read(from, now));
-  return ProducerSnapshot{end, std::move(table)};
+  return ProducerSnapshot{end, std::move(table), from.last_append_ms()};
 }
 
 std::string ProducerSnapshot::encode(PartitionId partition, io::TimePoint now) const {

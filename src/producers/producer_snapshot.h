@@ -29,7 +29,14 @@ struct LogPosition {
 struct ProducerSnapshot {
   LogPosition end = {};
   ProducerTable table = ProducerTable();
+  /// The time of the last batch if that is LogAppendTime, else 0. It may be that of a batch which was cut.
+  std::int64_t last_append_ms = 0;
 
+  /// As note(), for a batch without a producer.
+  void pass(const storage::BatchHeader& header) {
+    end.offset = header.end_offset();
+    last_append_ms = header.log_append_time() ? header.max_timestamp_ms : 0;
+  }
   /// REQUIRES: the batch is the one at `end`.
   void note(const storage::BatchHeader& header, std::string_view batch, metadata::MetadataClient& metadata,
             io::TimePoint when);

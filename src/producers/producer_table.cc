@@ -3,6 +3,8 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <memory>
+#include <span>
 #include <utility>
 
 #include "base/code_probe.h"
@@ -51,7 +53,7 @@ Result<std::optional<Offset>> ProducerTable::check(const ProducerStamp& stamp, s
 }
 
 void ProducerTable::note(const ProducerStamp& stamp, std::uint32_t records, Offset first, std::uint64_t registered,
-                         io::TimePoint when, std::int64_t timestamp_ms) {
+                         io::TimePoint when, std::int64_t timestamp_ms, bool is_append_time) {
   Producers& producers = is_kafka_producer(stamp.id) ? kafka_ : registered_;
   const auto [at, fresh] = producers.by_id.try_emplace(stamp.id);
   Producer& producer = at->second;
@@ -68,8 +70,9 @@ void ProducerTable::note(const ProducerStamp& stamp, std::uint32_t records, Offs
     producer = {.epoch = stamp.epoch, .registered = registered};
   }
   producer.registered = std::min(producer.registered, registered);
-  producer.ring[producer.written % producer.ring.size()] = {
-      .sequence = stamp.sequence, .records = records, .first = first};
+  const std::size_t slot = producer.written % producer.ring.size();
+  producer.ring[slot] = {.sequence = stamp.sequence, .records = records, .first = first};
+  if (is_append_time || producer.append_times) producer.set_append_time(slot, is_append_time ? timestamp_ms : -1);
   ++producer.written;
   producer.next = sequence_after(stamp.sequence, records);
   producer.last_time = when;
@@ -79,6 +82,27 @@ void ProducerTable::note(const ProducerStamp& stamp, std::uint32_t records, Offs
     registered_.drop_oldest();
   }
   if (kafka_producers() > limits::kMaxKafkaProducers) kafka_.drop_oldest();  // the leader has evicted it already
+}
+
+void ProducerTable::Producer::set_append_time(std::size_t slot, std::int64_t time_ms) {
+  if (!append_times) {
+    append_times = std::make_shared<AppendTimes>();
+    append_times->fill(-1);
+  } else if (append_times.use_count() > 1) {
+    append_times = std::make_shared<AppendTimes>(*append_times);
+  }
+  (*append_times)[slot] = time_ms;
+}
+
+std::optional<std::int64_t> ProducerTable::append_time_of(ProducerId id, Offset first) const {
+  const auto& producers = of_same_kind(id).by_id;
+  const auto found = producers.find(id);
+  if (found == producers.end()) return std::nullopt;
+  const Producer& producer = found->second;
+  for (std::size_t slot = 0; slot < producer.ring.size(); ++slot) {
+    if (producer.ring[slot].first == first && producer.append_time(slot) >= 0) return producer.append_time(slot);
+  }
+  return std::nullopt;
 }
 
 void ProducerTable::note_marker(ProducerId id, std::int64_t timestamp_ms) {
@@ -98,8 +122,9 @@ void ProducerTable::truncate(Offset end) {
       for (std::size_t i = producer.first_kept(); i < producer.written; ++i) {
         const Batch& batch = producer.ring[i % producer.ring.size()];
         if (batch.first >= end) break;
+        const std::int64_t append_ms = producer.append_time(i % producer.ring.size());
         kept.note({id, producer.epoch, batch.sequence}, batch.records, batch.first, producer.registered,
-                  producer.last_time, producer.last_timestamp_ms);
+                  producer.last_time, append_ms >= 0 ? append_ms : producer.last_timestamp_ms, append_ms >= 0);
       }
       if (!kept.knows(id) && !is_kafka_producer(id)) kept.horizon_ = std::max(kept.horizon_, producer.registered + 1);
     }
@@ -155,6 +180,7 @@ void ProducerTable::write(peer::ProducersReply& to, io::TimePoint now) const {
         state.add_sequences(batch.sequence);
         state.add_records(batch.records);
         state.add_offsets(batch.first.value());
+        if (producer.append_times) state.add_append_times_ms(producer.append_time(i % producer.ring.size()));
       }
     }
   }
@@ -175,17 +201,19 @@ Result<ProducerTable> ProducerTable::read(const peer::ProducersReply& from, io::
                        state.epoch() <= kMaxProducerEpoch && producers.by_id.size() < max_producers;
     if (!sound) return fail(ErrorCode::kCorrupt, "producers");
     Producer producer{.epoch = static_cast<std::uint16_t>(state.epoch()),
-                      .registered = state.registered(),
                       .next = state.next(),
+                      .registered = state.registered(),
                       .written = static_cast<std::size_t>(batches),
                       .last_time = now - std::chrono::milliseconds(std::min(state.silent_ms(), kLifeMs)),
                       .last_timestamp_ms = state.has_last_timestamp_ms() ? state.last_timestamp_ms() : -1};
     for (int i = 0; i < batches; ++i) {
       producer.ring[static_cast<std::size_t>(i)] = {
           .sequence = state.sequences(i), .records = state.records(i), .first = Offset(state.offsets(i))};
+      if (i < state.append_times_ms_size())
+        producer.set_append_time(static_cast<std::size_t>(i), state.append_times_ms(i));
     }
-    const bool once = producers.by_id.emplace(id, producer).second &&
-                      producers.by_last_batch.emplace(producer.last().first, id).second;
+    const bool once = producers.by_last_batch.emplace(producer.last().first, id).second &&
+                      producers.by_id.emplace(id, std::move(producer)).second;
     if (!once) return fail(ErrorCode::kCorrupt, "producers");
   }
   return table;

@@ -20,6 +20,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <unordered_map>
 
@@ -52,7 +53,9 @@ class ProducerTable {
 
   /// The batch was appended at `first`, at the time `when`. A batch that is not after the producer's last is ignored.
   void note(const ProducerStamp& stamp, std::uint32_t records, Offset first, std::uint64_t registered,
-            io::TimePoint when, std::int64_t timestamp_ms = -1);
+            io::TimePoint when, std::int64_t timestamp_ms = -1, bool is_append_time = false);
+  /// The LogAppendTime of the producer's batch at `first`, if the table has that batch and it has such a time.
+  std::optional<std::int64_t> append_time_of(ProducerId id, Offset first) const;
   /// As in Kafka, a marker counts for the producer's last timestamp.
   void note_marker(ProducerId id, std::int64_t timestamp_ms);
   /// All producers of the noted batches got their epochs at this Raft index or before.
@@ -88,14 +91,20 @@ class ProducerTable {
     std::uint32_t records = 0;
     Offset first;
   };
+  using AppendTimes = std::array<std::int64_t, limits::kProducerBatches>;
   struct Producer {
     std::uint16_t epoch = 0;
+    std::uint32_t next = 0;  // the sequence number that is expected next
     std::uint64_t registered = 0;
-    std::uint32_t next = 0;   // the sequence number that is expected next
     std::size_t written = 0;  // number of batches; the ring has the last of them
     io::TimePoint last_time = {};
     std::int64_t last_timestamp_ms = -1;  // as the producer has set it; only shown
     std::array<Batch, limits::kProducerBatches> ring = {};
+    std::shared_ptr<AppendTimes> append_times = {};  // null until a batch has one; copied when it is shared
+
+    /// For the batch in this slot of the ring; -1: it has none.
+    std::int64_t append_time(std::size_t slot) const { return append_times ? (*append_times)[slot] : -1; }
+    void set_append_time(std::size_t slot, std::int64_t time_ms);
     std::size_t first_kept() const { return written - std::min(written, ring.size()); }
     const Batch& last() const { return ring[(written - 1) % ring.size()]; }
   };

@@ -145,7 +145,7 @@ Status ReplicaProducers::skip_damage(const metadata::PartitionInfo& partition, c
   log::warn("topic {}: producers that wrote only before offset {} are forgotten: {}", partition.name, segment->end,
             error.message());
   const metadata::SegmentInfo& next = partition.after(*segment);
-  ProducerSnapshot after{LogPosition::start_of(next), ProducerTable(next.opened().value())};
+  ProducerSnapshot after{LogPosition::start_of(next), ProducerTable(next.opened().value()), snapshot_->last_append_ms};
   after.table.transactions() = snapshot_->table.transactions();
   adopt(std::move(after));
   return {};

@@ -27,7 +27,7 @@ bool ReplicaProducers::note(const LogPosition& at, const storage::BatchHeader& h
     unsaved_bytes_ += kSegmentLagBytes;
   }
   if (header.producer_id < 0) {
-    snapshot_->end.offset = header.end_offset();
+    snapshot_->pass(header);
   } else {
     snapshot_->note(header, batch, context_.metadata, context_.clock->now());
   }

@@ -322,23 +322,17 @@ void set_base_offset(std::string& batch, Offset base) {
   store_big<std::uint64_t>(batch.data() + kBaseOffset, base.value());
 }
 
-Result<SharedBytes> cut(const SharedBytes& batch, Offset first, Offset next) {
-  BatchReader reader(batch.view());
-  const BatchHeader& header = reader.header();
-  first = std::max(first, header.base_offset);
-  next = std::min(next, header.end_offset());
-  if (header.size == 0 || first >= next) return corrupt("none of these offsets is in it");
-  if (first == header.base_offset && next == header.end_offset()) return batch;
-  BatchBuilder builder;
-  while (true) {
-    WALRUS_ASSIGN(const auto record, reader.next());
-    if (!record || record->offset >= next) break;
-    if (record->offset < first) continue;
-    builder.leave_out(static_cast<std::uint32_t>(record->offset - first) - builder.offsets());
-    builder.add(*record);
-  }
-  builder.leave_out(static_cast<std::uint32_t>(next - first) - builder.offsets());
-  return builder.finish_shared(first);
+void set_append_time(std::string& batch, std::int64_t time_ms) {
+  WALRUS_ASSERT(batch.size() >= kBatchHeaderBytes);
+  char* const at = batch.data();
+  const std::string_view changed(at + kAttributes, kProducerId - kAttributes);
+  const std::uint32_t before = crc32c(changed);
+  store_big<std::uint16_t>(at + kAttributes, load_big<std::uint16_t>(at + kAttributes) | kLogAppendTimeBit);
+  store_big<std::uint64_t>(at + kFirstTimestamp, static_cast<std::uint64_t>(time_ms));
+  store_big<std::uint64_t>(at + kMaxTimestamp, static_cast<std::uint64_t>(time_ms));
+  // A CRC is linear, so the change of the batch's follows from that of these bytes.
+  store_big<std::uint32_t>(at + kCrc, crc32c_combine(before ^ crc32c(changed), load_big<std::uint32_t>(at + kCrc),
+                                                     batch.size() - kProducerId));
 }
 
 BatchReader::BatchReader(std::string_view batch) {

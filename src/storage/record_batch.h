@@ -158,9 +158,13 @@ class BatchBuilder {
 /// Sets the base offset of a finished batch in place; the CRC does not cover it.
 void set_base_offset(std::string& batch, Offset base);
 
-/// Returns the records of a plain batch in [first, next), as a batch that covers just these offsets and has no producer
-/// or attributes. If `batch` has no other offsets, it is returned as it is. kCorrupt when the batch is damaged or has
-/// no such offset; kUnsupported when it is compressed.
+/// Marks a finished batch as LogAppendTime, with this time. Does not read its records: a wrong CRC stays wrong.
+/// REQUIRES: `batch` has a whole header.
+void set_append_time(std::string& batch, std::int64_t time_ms);
+
+/// Returns the records of a plain batch in [first, next), as a batch that covers just these offsets and has no
+/// producer, nor any attribute but LogAppendTime. If `batch` has no other offsets, it is returned as it is. kCorrupt
+/// when the batch is damaged or has no such offset; kUnsupported when it is compressed.
 Result<SharedBytes> cut(const SharedBytes& batch, Offset first, Offset next);
 
 /// Reads the records of a plain batch (plain_batch.h) from front to back. Their offsets grow, but some may be missing.

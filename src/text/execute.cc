@@ -45,14 +45,8 @@ struct ReplyTo {
   }
 };
 
-bool has_log_append_time(broker::Broker& broker, std::string_view name) {
-  const metadata::PartitionPtr partition = broker.metadata().view()->find_partition(name);
-  return partition && partition->topic->options.log_append_time;
-}
-
 /// The records of an MPUT, which its parser has checked.
-void add_records(storage::BatchBuilder& to, broker::Broker& broker, const protocol::Request& request,
-                 std::int64_t now_ms) {
+void add_records(storage::BatchBuilder& to, const protocol::Request& request, std::int64_t now_ms) {
   std::string_view body = request.payload;
   std::vector<storage::RecordHeader> headers;
   while (!body.empty()) {
@@ -61,8 +55,7 @@ void add_records(storage::BatchBuilder& to, broker::Broker& broker, const protoc
     headers.clear();
     for (const auto& [name, value, is_null] : record->headers) headers.push_back({name, value, is_null});
     const auto value = record->null_value ? std::nullopt : std::optional(record->value);
-    const bool own_time = record->position && !has_log_append_time(broker, request.topic);
-    to.add(record->key, value, headers, own_time ? record->position->timestamp_ms : now_ms);
+    to.add(record->key, value, headers, record->position ? record->position->timestamp_ms : now_ms);
   }
 }
 
@@ -72,7 +65,7 @@ broker::FinishedBatch batch_of(broker::Broker& broker, const protocol::Request& 
   const auto options = request.get<protocol::WriteOptions>();
   storage::BatchBuilder builder;
   if (request.verb == Verb::kMput) {
-    add_records(builder, broker, request, now_ms);
+    add_records(builder, request, now_ms);
   } else {
     builder.add(request.payload, now_ms);
   }

@@ -21,7 +21,8 @@ std::uint64_t mix(std::uint64_t digest, std::uint64_t value) {
 TimePoint SimLoop::now() const { return world_.now_ + clock_offset_; }
 
 std::int64_t SimLoop::wall_ms() const {
-  return kWallStartMs + std::chrono::duration_cast<std::chrono::milliseconds>(world_.now_.time_since_epoch()).count();
+  return kWallStartMs +
+         std::chrono::duration_cast<std::chrono::milliseconds>(world_.now_.time_since_epoch() + wall_offset_).count();
 }
 
 void SimLoop::post(Task task) {

@@ -60,6 +60,8 @@ class SimLoop final : public Loop {
   /// What now() adds to the world's time. Nodes have different clocks; the loops of one node share theirs.
   void set_clock_offset(Duration offset) { clock_offset_ = offset; }
   Duration clock_offset() const { return clock_offset_; }
+  /// The same for wall_ms(), as when somebody sets the system clock.
+  void set_wall_offset(Duration offset) { wall_offset_ = offset; }
 
  private:
   friend class SimWorld;
@@ -80,6 +82,7 @@ class SimLoop final : public Loop {
   std::deque<Ready> ready_;
   TimerHeap timers_;  ///< due times are the world's
   Duration clock_offset_{0};
+  Duration wall_offset_{0};
   Duration task_time_{0};
   TimePoint busy_until_{};  ///< in the world's time
   bool stopped_ = false;

@@ -147,7 +147,6 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     if (!producers::is_kafka_producer(producer) && !batch->header().transactional()) {
       batch->set_producer_id(adopted_producer_id(producer));
     }
-    next.response->append_time_ms = next.rules.append_time_ms.value_or(-1);
     const bool by_id = responder_.version() >= ProduceRequest::kByIdSince;
     if (by_id || batch->header().transactional()) next.id = next.partition->id;
     next.batch = std::move(*batch);
@@ -235,6 +234,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
       // A non-idempotent producer resends a batch whose outcome is unknown, and so stores it twice.
       batch.conditions.outcome_wait = part.idempotent || acks_ == 0 ? io::Duration(0) : timeout_;
       batch.conditions.transaction = part.ticket;
+      if (part.rules.append_time_ms) batch.conditions.append_time_ms = &*part.rules.append_time_ms;
       batch.needs_min_insync = acks_ == -1;
       batch.partition = part.id;
     }
@@ -256,6 +256,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
       if (offsets[i]) {
         note_outcome(parts_[i], KafkaError::kNone);
         parts_[i].response->base_offset = static_cast<std::int64_t>(offsets[i]->value());
+        parts_[i].response->append_time_ms = parts_[i].rules.append_time_ms.value_or(-1);
       } else if (producer_ && offsets[i].error().code == ErrorCode::kInvalidTransactionState) {
         // The ticket came from a view that lagged. The retry gets a new one, or the reason for a refusal.
         refuse_part(parts_[i], KafkaError::kNotEnoughReplicas, offsets[i].error().message());

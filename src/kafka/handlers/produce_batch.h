@@ -61,6 +61,7 @@ inline storage::BatchRules rules_of(const metadata::TopicInfo& topic, std::int64
                             .latest_ms = now_ms + after_ms,
                             .max_compressed_record_bytes = configs.max_decompressed_bytes};
   if (configs.timestamp_before_ms) rules.earliest_ms = now_ms - *configs.timestamp_before_ms;
+  // The leader replaces this time, unless it is of an earlier version or the topic has just changed to CreateTime.
   if (topic.options.log_append_time) rules.append_time_ms = now_ms;
   return rules;
 }

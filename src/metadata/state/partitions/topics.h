@@ -26,7 +26,7 @@ struct TopicOptions {
   std::uint64_t retention_records = 0;
   std::uint64_t max_bytes_per_second = 0;  ///< the rate that each node accepts for the topic
   std::uint32_t max_message_bytes = 0;     ///< the largest batch of a Kafka client; 0: the protocol's limit
-  bool log_append_time = false;            ///< records of Kafka clients get the time of the leader, not their own
+  bool log_append_time = false;            ///< records get the time of the leader, not their own
   bool compacted = false;                  ///< see compaction.h; records of Kafka clients must have a key
 
   bool retains_all() const { return retention_ms == 0 && retention_bytes == 0 && retention_records == 0; }
