@@ -53,11 +53,12 @@ Result<std::optional<Offset>> PartitionProducers::check(const ProducerStamp& sta
                                                         const TransactionTicket& ticket) {
   WALRUS_ASSIGN(const std::uint64_t registered, registration(stamp));
   if (!owns_table()) WALRUS_TRY(load());
-  const ProducerTable& known = snapshot_->table;
+  ProducerTable& known = snapshot_->table;
   if (is_kafka_producer(stamp.id) && !known.knows(stamp.id)) {
     WALRUS_TRY(evict_if_full());
     // The transactions' participant refuses a batch that starts too late.
-    if (stamp.sequence != 0 && !known.starts_too_late(stamp, ticket)) WALRUS_TRY(require_retry(stamp));
+    const bool may_overtake = stamp.sequence != 0 && !known.resumptions().contains(stamp);
+    if (may_overtake && !known.starts_too_late(stamp, ticket)) WALRUS_TRY(require_retry(stamp));
   }
   auto found = known.check(stamp, records, registered);
   if (found || ticket.starts_at_zero) return found;

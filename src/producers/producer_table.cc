@@ -65,6 +65,7 @@ void ProducerTable::note(const ProducerStamp& stamp, std::uint32_t records, Offs
     by_last_batch.insert(by_last_batch.end(), std::move(entry));
   } else {
     by_last_batch.emplace_hint(by_last_batch.end(), first, stamp.id);
+    if (stamp.sequence != 0) resumptions_.remove(stamp);
   }
   if (fresh || producer.epoch != stamp.epoch || producer.next != stamp.sequence) {
     producer = {.epoch = stamp.epoch, .registered = registered};
@@ -150,6 +151,7 @@ std::size_t ProducerTable::forget_silent_since(io::TimePoint time) {
 
 bool ProducerTable::forget_one_silent_since(io::TimePoint time) {
   if (kafka_.by_last_batch.empty() || kafka_.oldest().last_time > time) return false;
+  resumptions_.add({kafka_.by_last_batch.begin()->second, kafka_.oldest().epoch, kafka_.oldest().next});
   kafka_.drop_oldest();
   return true;
 }
@@ -166,6 +168,7 @@ const ProducerTable::Producers& ProducerTable::of_same_kind(ProducerId id) const
 void ProducerTable::write(peer::ProducersReply& to, io::TimePoint now) const {
   to.set_horizon(horizon_);
   transactions_.write(to);
+  to.mutable_resumptions()->Assign(resumptions_.hashes().begin(), resumptions_.hashes().end());
   for (const Producers* producers : {&registered_, &kafka_}) {
     for (const auto& [id, producer] : producers->by_id) {
       peer::ProducerState& state = *to.add_producers();
@@ -190,6 +193,8 @@ Result<ProducerTable> ProducerTable::read(const peer::ProducersReply& from, io::
   constexpr std::uint64_t kLifeMs = INT32_MAX;  // the longest expiration time that can be set
   ProducerTable table(from.horizon());
   table.transactions_ = TransactionRanges::read(from);
+  table.resumptions_ =
+      Resumptions(std::span(from.resumptions().data(), static_cast<std::size_t>(from.resumptions_size())));
   for (const peer::ProducerState& state : from.producers()) {
     const ProducerId id(state.id());
     Producers& producers = is_kafka_producer(id) ? table.kafka_ : table.registered_;

@@ -29,6 +29,7 @@
 #include "base/result.h"
 #include "base/transaction.h"
 #include "io/loop.h"
+#include "producers/resumptions.h"
 #include "producers/transaction_ranges.h"
 
 namespace walrus::peer {
@@ -60,7 +61,7 @@ class ProducerTable {
   void note_marker(ProducerId id, std::int64_t timestamp_ms);
   /// All producers of the noted batches got their epochs at this Raft index or before.
   void bound_registrations(std::uint64_t version);
-  /// Forgets the batches from `end` on, the producers that have no others, and all transactions.
+  /// Forgets the batches from `end` on, the producers that have no others, all transactions and resumptions.
   void truncate(Offset end);
   /// The batch has a gap before it, and its producer has written nothing from `offset` on.
   bool skips_ahead_since(const ProducerStamp& stamp, Offset offset) const;
@@ -79,6 +80,7 @@ class ProducerTable {
   std::size_t forget_silent_since(io::TimePoint time);
 
   TransactionRanges& transactions() { return transactions_; }
+  Resumptions& resumptions() { return resumptions_; }
 
   /// Encodes the table for another node or process, which has a different clock. read() returns kCorrupt if write()
   /// cannot have made the message.
@@ -123,6 +125,7 @@ class ProducerTable {
   Producers registered_;
   Producers kafka_;
   TransactionRanges transactions_;
+  Resumptions resumptions_;
 };
 
 }  // namespace walrus::producers

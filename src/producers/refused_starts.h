@@ -1,9 +1,10 @@
 // Lets a Kafka producer begin in a partition with a sequence other than 0 only when it retries that batch.
 //
 // Such a producer has either been forgotten, or its first batch has failed at another leader and will be retried. A
-// leader cannot tell which. In the second case the batch must not be stored: librdkafka would report the earlier ones
-// as delivered, and never send them again. A client always retries from its oldest unacknowledged batch. So the batch
-// is refused once with a retriable error, and if it comes again, none is before it.
+// leader cannot tell which, unless it still has the producer in its resumptions.h. In the second case the batch must
+// not be stored: librdkafka would report the earlier ones as delivered, and never send them again. A client always
+// retries from its oldest unacknowledged batch. So the batch is refused once with a retriable error, and if it comes
+// again, none is before it.
 //
 // Holds at most twice `limit` hashes of refused batches. Pure. One thread.
 #pragma once

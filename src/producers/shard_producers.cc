@@ -114,13 +114,17 @@ io::Flow<> ShardProducers::maintain() {
   for (const auto& [id, each] : replicas_) ids.push_back(id);
   // With three replicas, a shard follows twice as many partitions as it leads.
   const io::Duration life = life_at(followed_kafka_producers_, 2 * context_.memory.kafka_producers);
+  const bool has_many_resumptions = std::exchange(resumptions_, 0) > context_.memory.kafka_producers;
   std::size_t followed = 0;
   std::vector<std::pair<PartitionId, LogPosition>> with_closed_ranges;
   co_await metadata::scan_in_steps(context_.loop, ids.size(), [&](std::size_t i) -> std::size_t {
     const std::shared_ptr<ReplicaProducers>& each = replica(ids[i]);
     if (!each->maintain() && each.use_count() == 1) return replicas_.erase(ids[i]);
-    if (each->has_leader() || !each->snapshot()) return 1;
+    if (!each->snapshot()) return 1;
     ProducerTable& table = each->snapshot()->table;
+    if (has_many_resumptions) table.resumptions().drop_older_half();
+    resumptions_ += table.resumptions().hashes().size();
+    if (each->has_leader()) return 1;
     const std::size_t forgotten = table.forget_silent_since(context_.clock->now() - life);
     followed += table.kafka_producers();
     if (table.transactions().closed_ranges() >= kManyClosedRanges) {

@@ -61,6 +61,7 @@ class ShardProducers final : private storage::AppendObserver {
   std::unordered_map<PartitionId, std::shared_ptr<ReplicaProducers>> replicas_;
   std::size_t led_kafka_producers_ = 0;
   std::size_t followed_kafka_producers_ = 0;  // as of the last maintain()
+  std::size_t resumptions_ = 0;               // in all tables, as of the last maintain()
   RefusedStarts refused_starts_{context_.memory.kafka_producers};
   bool stopped_ = false;
   Jobs jobs_{JobQueue(context_.loop), JobQueue(context_.loop)};

@@ -170,5 +170,14 @@ TEST_F(Producers, NoSequenceIsEverWrittenTwice) {
   EXPECT_GT(refused, 10'000u);
 }
 
+TEST(Resumptions, AreKeptForTheLastProducers) {
+  Resumptions resumptions;
+  for (std::uint64_t id = 0; id <= kMaxResumptions; ++id) resumptions.add({ProducerId(id), 1, 7});
+  EXPECT_LE(resumptions.hashes().size(), kMaxResumptions);
+  EXPECT_FALSE(resumptions.contains({ProducerId(0), 1, 7}));
+  EXPECT_TRUE(resumptions.contains({ProducerId(kMaxResumptions / 2), 1, 7}));
+  EXPECT_FALSE(resumptions.contains({ProducerId(kMaxResumptions), 0, 7}));
+}
+
 }  // namespace
 }  // namespace walrus::producers

@@ -215,6 +215,21 @@ TEST_F(LoneReplica, LetsAForgottenProducerGoOnWithTheBatchThatItRetries) {
   EXPECT_EQ(write(1, 101), "new");
 }
 
+TEST_F(LoneReplica, LetsAnIdleProducerGoOnAtOnceButOnlyWhereItHasStopped) {
+  for (std::uint32_t i = 0; i < 6; ++i) ASSERT_EQ(write(i % 2, i / 2), "new");
+  world_.run_for(limits::kKafkaProducerLife + 1min);
+  leader_->forget_silent();
+  ASSERT_EQ(leader_->table()->size(), 0U);
+  fill(1);  // so that a snapshot without them is saved
+  restart();
+  ASSERT_EQ(leader_->load().value()->size(), 0U);
+  EXPECT_EQ(write(0, 3), "new");
+  EXPECT_EQ(write(1, 4), error_text(ErrorCode::kEarlierBatchesUnknown));
+  EXPECT_EQ(write(2, 3), error_text(ErrorCode::kEarlierBatchesUnknown));
+  EXPECT_EQ(write(1, 3), "new");
+  EXPECT_TRUE(leader_->table()->resumptions().hashes().empty());
+}
+
 TEST(ProducerTable, LetsNoBatchOvertakeInTheOpenTransactionOfAForgottenProducer) {
   const ProducerStamp stamp{ProducerId(kFirstKafkaProducerId), 0, 27};
   ProducerTable table;
