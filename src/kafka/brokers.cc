@@ -24,16 +24,16 @@ MetadataResponse::Node broker_at(NodeId id, std::string_view address, std::strin
   return broker;
 }
 
-std::optional<MetadataResponse::Node> find_broker(const Context& context, const Caller& caller,
+std::optional<MetadataResponse::Node> find_broker(const Context& context, std::string_view listener,
                                                   const metadata::View& view, NodeId id) {
   if (id == context.self) {  // the view may not know this node yet
     const Options& own = context.options;
-    const auto named = own.listeners.find(caller.listener);
+    const auto named = own.listeners.find(listener);
     return broker_at(id, named != own.listeners.end() ? named->second : own.address, own.rack);
   }
   const metadata::NodeInfo* const node = view.find_node(id);
   if (node == nullptr || node->state == metadata::NodeState::kRemoved) return std::nullopt;
-  const std::string_view address = metadata::kafka_address(*node, caller.listener);
+  const std::string_view address = metadata::kafka_address(*node, listener);
   return address.empty() ? std::nullopt : std::optional(broker_at(id, address, node->rack));
 }
 

@@ -22,8 +22,12 @@ std::vector<std::int32_t> placeholder_ids(std::size_t count);
 MetadataResponse::Node broker_at(NodeId id, std::string_view address, std::string_view rack = {});
 
 /// Empty when the node has no address for this client. The node need not be up.
-std::optional<MetadataResponse::Node> find_broker(const Context& context, const Caller& caller,
+std::optional<MetadataResponse::Node> find_broker(const Context& context, std::string_view listener,
                                                   const metadata::View& view, NodeId id);
+inline std::optional<MetadataResponse::Node> find_broker(const Context& context, const Caller& caller,
+                                                         const metadata::View& view, NodeId id) {
+  return find_broker(context, caller.listener, view, id);
+}
 /// Like find_broker(), but also empty when the node is down. This node always counts as up.
 std::optional<MetadataResponse::Node> find_live_broker(const Context& context, const Caller& caller,
                                                        const metadata::View& view, NodeId id);

@@ -6,6 +6,7 @@
 #include <list>
 #include <utility>
 
+#include "kafka/leader_hints.h"
 #include "kafka/unwritten_batches.h"
 
 namespace walrus::kafka {
@@ -34,9 +35,11 @@ class ProduceOrder {
   }
 
   UnwrittenBatches& unwritten() { return unwritten_; }
+  LeaderHints& hints() { return hints_; }
 
  private:
   UnwrittenBatches unwritten_;
+  LeaderHints hints_;
   std::list<Turn> waiting_;
   bool busy_ = false;
   bool running_ = false;

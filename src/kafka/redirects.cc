@@ -7,9 +7,13 @@
 
 namespace walrus::kafka {
 
-void end_connection_if_link_is_slow(const Context& context, const Caller& caller, const metadata::View& view) {
+bool has_slow_link(const Context& context, const metadata::View& view) {
   const metadata::NodeInfo* const self = view.find_node(context.self);
-  if (self != nullptr && self->degradation == metadata::Degradation::kLinkSlow) caller.stay->is_over = true;
+  return self != nullptr && self->degradation == metadata::Degradation::kLinkSlow;
+}
+
+void end_connection_if_link_is_slow(const Context& context, const Caller& caller, const metadata::View& view) {
+  if (has_slow_link(context, view)) caller.stay->is_over = true;
 }
 
 bool has_better_leader(const Context& context, const Caller& caller, const metadata::View& view,

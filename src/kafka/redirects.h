@@ -26,6 +26,7 @@ inline bool is_too_busy_to_forward(const Context& context, const metadata::Parti
          !context.departed_nodes->has_just_returned(leader);
 }
 
+bool has_slow_link(const Context& context, const metadata::View& view);
 /// After a redirect. The client's further requests may need many seconds on a slow link, only to be refused as well.
 void end_connection_if_link_is_slow(const Context& context, const Caller& caller, const metadata::View& view);
 

@@ -64,11 +64,6 @@ struct FetchResponse {
     std::int64_t first_offset = 0;
     void fields(auto& wire) { wire(producer_id, first_offset); }
   };
-  struct Leader {
-    std::int32_t id = -1;
-    std::int32_t epoch = -1;
-    void fields(auto& wire) { wire(id, epoch); }
-  };
   struct Partition {
     std::int32_t index = 0;
     KafkaError error = KafkaError::kNone;
@@ -78,7 +73,7 @@ struct FetchResponse {
     std::optional<std::vector<Aborted>> aborted = {};
     std::int32_t preferred_replica = -1;
     Records records = {};
-    std::optional<Leader> leader = {};  ///< with an error: the leader to use instead
+    std::optional<CurrentLeader> leader = {};  ///< with an error: the leader to use instead
     void fields(auto& wire) {
       wire(index, error, high_watermark);
       wire.since(4, last_stable_offset);

@@ -142,4 +142,11 @@ struct DescribeTopicPartitionsResponse {
   void fields(auto& wire) { wire(throttle_ms, topics, next); }
 };
 
+/// The leader hint of KIP-951, in the responses of other APIs.
+struct CurrentLeader {
+  std::int32_t id = -1;
+  std::int32_t epoch = -1;
+  void fields(auto& wire) { wire(id, epoch); }
+};
+
 }  // namespace walrus::kafka

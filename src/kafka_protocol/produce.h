@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "kafka_protocol/errors.h"
+#include "kafka_protocol/metadata.h"
 #include "kafka_protocol/topic.h"
 #include "kafka_protocol/wire.h"
 
@@ -35,6 +36,8 @@ struct ProduceRequest {                                     // key 0
 };
 
 struct ProduceResponse {
+  static constexpr std::int16_t kHintsSince = 10;  ///< first version that can name another leader
+
   struct RecordError {
     std::int32_t index = 0;
     std::optional<std::string> message = {};
@@ -48,21 +51,25 @@ struct ProduceResponse {
     std::int64_t start_offset = -1;
     std::vector<RecordError> record_errors = {};
     std::optional<std::string> message = {};
+    std::optional<CurrentLeader> leader = {};  ///< with kNotLeaderOrFollower: where to retry
     void fields(auto& wire) {
       wire(index, error, base_offset);
       wire.since(2, append_time_ms);
       wire.since(5, start_offset);
       wire.since(8, record_errors, message);
     }
+    void tags(auto& tagged) { tagged(0, kHintsSince, leader); }
   };
   using Topic = ResponseTopic<Partition, ProduceRequest::kByIdSince>;
   std::vector<Topic> topics = {};
   std::int32_t throttle_ms = 0;
+  std::optional<std::vector<MetadataResponse::Node>> leaders = {};  ///< endpoints for Partition::leader
 
   void fields(auto& wire) {
     wire(topics);
     wire.since(1, throttle_ms);
   }
+  void tags(auto& tagged) { tagged(0, kHintsSince, leaders); }
 };
 
 struct InitProducerIdRequest {  // key 22

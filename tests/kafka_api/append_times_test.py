@@ -57,3 +57,21 @@ class AppendTimes(QueueCase):
         self.await_log(self.launch(node), "Kafka clients can connect")
         client = self.client(node.kafka_port)
         self.assertEqual([produce(client, topic, producer=producer, sequence=sequence, size=300_000) for sequence in range(4)], first)
+
+
+class ForgottenProducers(QueueCase):
+    def test_one_goes_on_at_once_where_it_has_stopped_and_nowhere_else(self):
+        node = self.start("--producer-id-expiration-ms", "1000")
+        client = self.client(node.kafka_port)
+        topic = client.create("logs")
+        idle, hasty = (client.ask("InitProducerId", 4, {"TransactionalId": None})["ProducerId"] for _ in range(2))
+        for producer in idle, hasty:
+            self.assertEqual(produce(client, topic, producer=producer, sequence=0)["ErrorCode"], 0)
+        asked = {"Topics": [{"Name": "logs", "PartitionIndexes": [0]}]}
+        until(lambda: not client.ask("DescribeProducers", 0, asked)["Topics"][0]["Partitions"][0]["ActiveProducers"], "both are forgotten")
+
+        client = self.client(node.kafka_port)
+        self.assertEqual(produce(client, topic, producer=idle, sequence=1)["ErrorCode"], 0)
+        refused = produce(client, topic, producer=hasty, sequence=2)
+        self.assertEqual((refused["ErrorCode"], refused["CurrentLeader"]["LeaderId"]), (6, 1))
+        self.assertEqual([produce(client, topic, producer=hasty, sequence=sequence)["BaseOffset"] for sequence in (1, 2)], [3, 4])

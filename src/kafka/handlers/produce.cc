@@ -47,6 +47,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
         context_(context),
         connection_(caller.connection),
         order_(caller.produce_order),
+        listener_(caller.listener),
         transactional_id_(request.transactional_id),
         responder_(std::move(responder)),
         acks_(request.acks),
@@ -60,6 +61,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     ProduceResponse::Partition* response;
     std::optional<UnwrittenBatches::Batch> idempotent;
     bool follows_unwritten = false;
+    PartitionId partition_id = {};
   };
 
   void add(const Slot& slot, metadata::PartitionPtr partition, const storage::BatchRules& rules,
@@ -70,6 +72,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
   void refuse_part(const Slot& slot, KafkaError error, std::string message = {}) {
     refuse(*slot.response, note_outcome(slot, error), std::move(message));
     refused_ = true;
+    if (error == KafkaError::kNotLeaderOrFollower && !slot.response->leader) add_hint(slot, /*may_retry_here=*/false);
   }
 
   std::size_t batches() const { return parts_.size(); }
@@ -89,7 +92,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
   /// The batch for one partition.
   struct Part : Slot {
     metadata::PartitionPtr partition;
-    storage::BatchRules rules;
+    storage::BatchRules rules;  // once the batch is written, its append time is the stored one
     std::string_view records;
     std::string kept = {};                            // owns `records` once the request is gone
     std::optional<storage::CheckedBatch> batch = {};  // none: not checked yet, or refused
@@ -251,12 +254,22 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     return order ? order->unwritten().on_outcome(*slot.idempotent, error, context_.loop.turn_time()) : error;
   }
 
+  bool add_hint(const Slot& slot, bool may_retry_here) {
+    const std::shared_ptr<ProduceOrder> order = order_.lock();
+    return order && responder_.version() >= ProduceResponse::kHintsSince &&
+           order->hints().add(context_, {slot.partition_id, listener_, may_retry_here}, *slot.response, response);
+  }
+
   void on_written(const std::vector<Result<Offset>>& offsets) {
     for (std::size_t i = 0; i < offsets.size(); ++i) {
       if (offsets[i]) {
         note_outcome(parts_[i], KafkaError::kNone);
         parts_[i].response->base_offset = static_cast<std::int64_t>(offsets[i]->value());
         parts_[i].response->append_time_ms = parts_[i].rules.append_time_ms.value_or(-1);
+      } else if (offsets[i].error().code == ErrorCode::kEarlierBatchesUnknown &&
+                 add_hint(parts_[i], /*may_retry_here=*/true)) {
+        // Only with a hint does franz-go retry without waiting for metadata.
+        refuse_part(parts_[i], KafkaError::kNotLeaderOrFollower, offsets[i].error().message());
       } else if (producer_ && offsets[i].error().code == ErrorCode::kInvalidTransactionState) {
         // The ticket came from a view that lagged. The retry gets a new one, or the reason for a refusal.
         refuse_part(parts_[i], KafkaError::kNotEnoughReplicas, offsets[i].error().message());
@@ -276,6 +289,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
   const Context& context_;
   const std::weak_ptr<const broker::ClientHandle> connection_;
   const std::weak_ptr<ProduceOrder> order_;
+  const std::string_view listener_;
   const std::optional<std::string> transactional_id_;
   std::optional<metadata::TransactionalProducer> producer_;  // of the transactional batches
   Responder responder_;
@@ -342,6 +356,7 @@ void handle_produce(const Context& context, const Caller& caller, const ProduceR
     const bool of_request = error != KafkaError::kNone && (partition || error != KafkaError::kInvalidRequiredAcks);
     if (of_request) return pending->refuse_part(slot, error);
     if (!partition) return pending->refuse_part(slot, partition.error, topic.message);
+    slot.partition_id = partition->id;
     const bool is_unwelcome =
         redirects || (slot.idempotent && request.acks != 0 && is_too_busy_to_forward(context, *partition));
     if (is_unwelcome && has_better_leader(context, caller, *view, *partition)) {
