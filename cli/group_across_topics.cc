@@ -67,6 +67,8 @@ std::string members_table(const GroupTopics& topics) {
   return rows.size() > 1 ? "\n" + table_text(rows) : "";
 }
 
+bool is_inactive(const OrderedJson& group) { return group.value("inactive", false); }
+
 ExitStatus describe_group(const GroupTopics& topics, const GroupCommandOptions& options) {
   OrderedJson json{{"group", options.group}, {"lag_records", 0}, {"topics", OrderedJson::array()}};
   std::vector<TableRow> rows{{"TOPIC", "PARTITION", "OFFSET", "END", "LAG"}};
@@ -76,7 +78,7 @@ ExitStatus describe_group(const GroupTopics& topics, const GroupCommandOptions& 
     lag += group.at("lag_records").get<std::uint64_t>();
     for (const OrderedJson& one : group.at("partitions")) {
       rows.push_back({topic, cell_of(one, "partition"), one.value("has_offset", true) ? cell_of(one, "offset") : "-",
-                      cell_of(one, "end"), cell_of(one, "lag_records")});
+                      cell_of(one, "end"), cell_of(one, "lag_records") + (is_inactive(group) ? " (inactive)" : "")});
     }
     if (!group.at("unanswered_partitions").empty()) {
       print_error(fmt::format("these partitions of {} have not answered, and their lag is missing: {}", topic,
@@ -88,10 +90,11 @@ ExitStatus describe_group(const GroupTopics& topics, const GroupCommandOptions& 
   // A cursor of the same name in another topic does not hide the state and the members.
   const auto of_kafka = std::ranges::find_if(topics, [](const auto& one) { return one.second.contains("members"); });
   const OrderedJson& first = (of_kafka != topics.end() ? *of_kafka : topics.front()).second;
+  const bool is_all_inactive = std::ranges::all_of(topics, is_inactive, &GroupTopics::value_type::second);
   return print_text(table_text({{"group", options.group},
                                 {"kind", first.value("type", "classic") == "classic" ? cell_of(first, "kind")
                                                                                      : cell_of(first, "type")},
-                                {"state", cell_of(first, "state")},
+                                {"state", cell_of(first, "state") + (is_all_inactive ? " (inactive)" : "")},
                                 {"members", cell_of(first, "members")},
                                 {"lag", std::to_string(lag)}}) +
                     "\n" + table_text(rows) + members_table(topics));

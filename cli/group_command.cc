@@ -153,6 +153,8 @@ std::string shown_kind(const std::string& kind) { return kind == "text" ? "curso
 constexpr const char* kNoOffsetNote =
     "\n* includes all records of partitions in which the group has not committed yet\n";
 
+std::string inactive_mark(const OrderedJson& group) { return group.value("inactive", false) ? " (inactive)" : ""; }
+
 /// A cursor or work queue arises in a partition at its first use there, and then reads from the start. Adds the rows
 /// that it lacks to `listings`, which are the replies to CURSORS for the topic's partitions.
 client::Result<void> add_unread_partitions(client::Connection& connection, const std::string& topic,
@@ -220,7 +222,10 @@ ExitStatus list_all(client::Connection& connection, bool as_json) {
         if (name == "_shared") continue;  // every topic has GET's cursor
         OrderedJson& sum = sums[{name, topic, kind_of(group)}];
         if (sum.is_null()) sum = {{"group", name}, {"topic", topic}, {"kind", kind_of(group)}};
-        if (group.contains("members")) sum["members"] = group["members"];
+        if (group.contains("members")) {
+          sum["members"] = group["members"];
+          sum["inactive"] = sum.value("inactive", true) && group.value("inactive", false);
+        }
         sum["lag"] = sum.value("lag", std::uint64_t{0}) + group.value("lag", std::uint64_t{0});
         if (group.value("has_offset", true)) continue;
         sum["partitions_without_offset"] = sum.value("partitions_without_offset", 0U) + 1;
@@ -235,7 +240,7 @@ ExitStatus list_all(client::Connection& connection, bool as_json) {
     const bool lacks_offsets = sum.contains("partitions_without_offset");
     if (lacks_offsets) note = kNoOffsetNote;
     rows.push_back({name, topic, shown_kind(kind), sum.contains("members") ? sum["members"].dump() : "-",
-                    sum["lag"].dump() + (lacks_offsets ? "*" : "")});
+                    sum["lag"].dump() + (lacks_offsets ? "*" : "") + inactive_mark(sum)});
     all.push_back(sum);
     if (kind != "text" && kind != "queue") continue;
     if (sums.contains({name, topic, "kafka"}) || sums.contains({name, topic, "consumer"})) {
@@ -271,7 +276,7 @@ std::string group_table(const std::string& json, const std::string& only) {
     for (const char* field : {"offset", "committed"}) {
       row.push_back(group.value("has_offset", true) ? number(field) : "-");
     }
-    row.insert(row.end(), {number("end"), number("lag")});
+    row.insert(row.end(), {number("end"), number("lag") + inactive_mark(group)});
     rows.push_back(std::move(row));
   }
   return table_text(rows);

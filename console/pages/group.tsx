@@ -53,8 +53,8 @@ function useTopics(name: string, kind?: string) {
   const all = data?.groups.filter((row) => row.topic) ?? [];
   const { fresh, ...lastReset } = useLastReset(name, kind ?? all[0]?.kind);
   const rows = all.filter((row) => row.kind === (kind ?? all[0].kind)).map((row): GroupRow => {
-    const { lag_records, lag_seconds, partitions_without_offset } = fresh.find((group) => group.topic === row.topic) ?? row;
-    return { ...row, lag_records, lag_seconds, partitions_without_offset };
+    const { lag_records, lag_seconds, partitions_without_offset, inactive } = fresh.find((group) => group.topic === row.topic) ?? row;
+    return { ...row, lag_records, lag_seconds, partitions_without_offset, inactive };
   });
   return { ...lastReset, list: data, error, rows, hasTwin: rows.length < all.length, isCut: data !== undefined && data.total > data.groups.length };
 }
@@ -64,7 +64,7 @@ function Topics({ rows, chosen }: { rows: GroupRow[]; chosen?: string }) {
     <Table label="Topics" rows={rows} id={(row) => row.topic} chosen={chosen} open={(row) => go(groupHref(row))} columns={[
       { title: "Topic", cell: (row) => <a href={groupHref(row)}><UserText text={row.topic} /></a> },
       { title: "Lag in records", width: 112, number: true, cell: (row) => <LagOfGroup group={row} /> },
-      { title: "Lag in time", width: 104, number: true, cell: (row) => <LagTime value={row.lag_seconds} /> },
+      { title: "Lag in time", width: 104, number: true, cell: (row) => <LagTime value={row.lag_seconds} inactive={row.inactive} /> },
     ]} />
   );
 }
@@ -72,7 +72,8 @@ function Topics({ rows, chosen }: { rows: GroupRow[]; chosen?: string }) {
 export function WholeGroupPage({ name, kind }: { name: string; kind?: string }) {
   const { list, error, rows, hasTwin, isCut, confirmation, wasReset } = useTopics(name, kind);
   const [group] = rows;
-  const times = rows.flatMap((row) => row.lag_seconds ?? []);
+  const active = rows.filter((row) => !row.inactive);
+  const times = active.flatMap((row) => row.lag_seconds ?? []);
   const reset = (close: () => void) =>
     <ResetOffsets group={group} topics={rows.map((row) => row.topic)} hasTwin={hasTwin} done={wasReset} close={close} />;
   return (
@@ -90,9 +91,9 @@ export function WholeGroupPage({ name, kind }: { name: string; kind?: string }) 
         <>
           <Facts facts={{
             Kind: <Kind group={group} />,
-            State: group.state && <GroupState group={rows.find((row) => row.lag_records > 0) ?? group} />,
+            State: group.state && <GroupState group={active.find((row) => row.lag_records > 0) ?? group} />,
             "Lag in records": whole(rows.reduce((sum, row) => sum + row.lag_records, 0)),
-            "Lag in time": <LagTime value={times.length > 0 ? Math.max(...times) : null} />,
+            "Lag in time": <LagTime value={times.length > 0 ? Math.max(...times) : null} inactive={active.length === 0} />,
             Members: group.members,
           }} />
           <h2>Topics</h2>
@@ -148,7 +149,7 @@ export function GroupPage({ topic, name, kind }: { topic: string; name: string; 
             Kind: <Kind group={group} />,
             State: group.state && <GroupState group={group} />,
             "Lag in records": whole(group.lag_records),
-            "Lag in time": <LagTime value={group.lag_seconds} />,
+            "Lag in time": <LagTime value={group.lag_seconds} inactive={group.inactive} />,
             Members: group.members,
             Waiting: group.leased === undefined ? undefined : whole(Math.max(0, group.lag_records - group.leased - (group.failed ?? 0))),
             Leased: group.leased,

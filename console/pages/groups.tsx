@@ -22,10 +22,11 @@ export function Kind({ group: { kind, type } }: { group: Pick<GroupRow, "kind" |
   return <span title={KINDS[word]}>{word}</span>;
 }
 
-/** Empty matters only while records wait. */
-export function GroupState({ group: { state, lag_records } }: { group: Pick<GroupRow, "state" | "lag_records"> }) {
+/** Empty matters only while records wait for a group that is in use. */
+export function GroupState({ group: { state, lag_records, inactive } }: { group: Pick<GroupRow, "state" | "lag_records" | "inactive"> }) {
   if (state === undefined) return null;
-  return <State tone={state === "Stable" ? "good" : state === "Empty" && lag_records === 0 ? "muted" : "warning"}>{state}</State>;
+  const isHarmless = state === "Empty" && (lag_records === 0 || inactive);
+  return <State tone={state === "Stable" ? "good" : isHarmless ? "muted" : "warning"}>{state}</State>;
 }
 
 export function LagOfGroup({ group: { lag_records, partitions_without_offset = 0 } }: { group: GroupRow }) {
@@ -59,7 +60,7 @@ export function GroupTable({ groups, brief = false, sort, empty }: { groups?: Gr
       !brief && { title: "Members", width: 84, number: true, only: "wide", cell: (group) => group.members },
       !brief && { title: "Activity", width: 168, only: "widest", cell: activityOf },
       { title: "Lag in records", width: 112, number: true, only: "wide", cell: (group) => <LagOfGroup group={group} /> },
-      { title: "Lag in time", sort: "lag", width: 104, number: true, cell: (group) => <LagTime value={group.lag_seconds} /> },
+      { title: "Lag in time", sort: "lag", width: 104, number: true, cell: (group) => <LagTime value={group.lag_seconds} inactive={group.inactive} /> },
     ]} />
   );
 }

@@ -12,7 +12,8 @@ export const partitionName = (topic: string, partition: number) => (partition ==
 
 export const TopicLink = ({ name }: { name: string }) => <a href={topicHref(name)}><UserText text={name} /></a>;
 
-export function LagTime({ value }: { value: number | null }) {
+export function LagTime({ value, inactive = false }: { value: number | null; inactive?: boolean }) {
+  if (inactive) return <State tone="muted"><span title="Unused for a week. It keeps its offsets">inactive</span></State>;
   const amount = <Amount value={value} as={seconds} />;
   return (value ?? 0) >= LAG_WARNING_SECONDS ? <State tone="warning">{amount}</State> : amount;
 }

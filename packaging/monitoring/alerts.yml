@@ -317,7 +317,7 @@ groups:
           description: "walrus-cli status names the cause and the next step."
       - alert: WalrusFinding
         # The kinds that no other rule covers.
-        expr: walrus_findings{kind=~"not_voting|foreign_node|unchecked|disk_filling|no_space_for_repair|repair_paused|tokens_refused|open_to_all|unsafe_setting|quarantine_large|dead_letters_held"} > 0
+        expr: walrus_findings{kind=~"not_voting|foreign_node|unchecked|disk_filling|no_space_for_repair|repair_paused|tokens_refused|open_to_all|unsafe_setting|quarantine_large|dead_letters_held|inactive_groups_deleted"} > 0
         for: 30m
         labels: {severity: warning}
         annotations:

@@ -176,10 +176,11 @@ inline constexpr std::chrono::milliseconds kSegmentAge = 7 * 24h;        ///< se
 inline constexpr std::uint32_t kMessageBytes = 1'048'588;                ///< max.message.bytes
 inline constexpr std::int64_t kTimestampAheadMs = 3'600'000;             ///< message.timestamp.after.max.ms
 inline constexpr std::size_t kMaxTopicConfigBytes = 16 * kKiB;  ///< names and values of a topic's Kafka configs
-inline constexpr auto kOffsetsRetention = 7 * 24h;              ///< default of --offsets-retention-ms, as in Kafka
+inline constexpr auto kInactiveGroupTime = 7 * 24h;             ///< a Kafka group that is unused so long is inactive
 inline constexpr auto kEmptyGroupLife = 10min;                  ///< of a consumer group without members and offsets
-/// Default of --share-group-retention-ms; long enough for a job that runs monthly.
-inline constexpr auto kShareGroupRetention = 35 * 24h;
+/// Without --share-group-retention-ms, an unused share group is safe so long, and the configs of a missing group
+/// expire after it. Long enough for a job that runs monthly.
+inline constexpr auto kShareGroupLife = 35 * 24h;
 /// The first members of a group tend to start together, so the first rebalance waits until none has joined this long.
 inline constexpr auto kInitialRebalanceDelay = 500ms;
 

@@ -128,7 +128,8 @@ void ChangeWriter::enqueue(Change change, Done done) {
   if (bytes > kSmallChangeBytes && proposer_.queued_bytes() + bytes > kLargeChangesQueueBytes) {
     return done(GroupError::kCoordinatorNotAvailable);
   }
-  change.set_revision(++revision_);
+  ++revision_;
+  if (change.revision() == 0) change.set_revision(revision_);
   proposer_.propose(std::move(change), std::move(done));
 }
 

@@ -43,7 +43,8 @@ class ChangeWriter {
 
   ChangeWriter(io::Loop& loop, metadata::MetadataClient& metadata) : proposer_(loop, metadata) {}
 
-  /// Changes take effect in the order of the calls.
+  /// Changes take effect in the order of the calls. One may have the revision after its group's: it then has no
+  /// effect if another change of the group comes first.
   void write(Change change, Done done);
   /// Writes a change that has a generation, along with the encoded members of that generation.
   void write_with_members(Change change, std::string_view members, Done done);

@@ -125,6 +125,7 @@ void Controller::tick() {
   const metadata::ViewPtr view = metadata_.view();
   const io::TimePoint now = loop_.now();
   time_.observe(view->version());
+  metadata_.set_inactive_up_to(time_.passed().last_older_than(limits::kInactiveGroupTime));
   time_.ask_others(transport_, *view, self_);
   const std::optional<NodeId> leader = find_leader_();
   const bool leads = leader == self_;
@@ -230,7 +231,8 @@ void Controller::plan() {
   plan_drops(view);
   if (loop_.now() >= next_retention_ && !retention_.in_flight()) retention_.start(retain(view));
   abort_timed_out(*view);
-  if (!expiry_.in_flight()) expiry_.start(expire_abandoned(loop_, metadata_, time_.passed(), retention_times_));
+  if (!expiry_.in_flight())
+    expiry_.start(expire_abandoned(loop_, metadata_, time_.passed(), retention_times_, deleted_groups_));
   log_losses(*view);
 }
 

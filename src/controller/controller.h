@@ -22,6 +22,7 @@
 
 #include "base/limits.h"
 #include "controller/deletion/evictor.h"
+#include "controller/deletion/expiry.h"
 #include "controller/deletion/time_keeper.h"
 #include "controller/departed_nodes.h"
 #include "controller/health_check.h"
@@ -87,6 +88,7 @@ class Controller {
   /// The reply to PASSED_TIME.
   Result<io::Message> tell_passed_time() const { return time_.tell(); }
   const PassedTime& passed_time() const { return time_.passed(); }
+  const DeletedGroups& deleted_groups() const { return deleted_groups_; }
 
  private:
   void follow_own_degradation(const metadata::View& view);
@@ -144,6 +146,7 @@ class Controller {
   io::TimePoint next_retention_{};
   io::TimePoint next_timeouts_{};
   metadata::RetentionTimes retention_times_;
+  DeletedGroups deleted_groups_;
   std::optional<metadata::TopicOptions> topic_defaults_;
   io::TimePoint next_future_log_{};
   metadata::ViewPtr needs_no_seal_ = metadata::View::empty();  // the last view in which no segment was stuck

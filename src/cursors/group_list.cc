@@ -16,6 +16,7 @@ std::string group_list_json(const GroupList& list) {
     if (!group.type.empty()) rows.back()["type"] = group.type;
     if (group.type == "share") rows.back()["members"] = group.members;
     if (!group.has_offset) rows.back()["has_offset"] = false;
+    if (group.inactive) rows.back()["inactive"] = true;
   }
   return rows.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
 }
@@ -31,7 +32,8 @@ Result<GroupList> parse_group_list(std::string_view json) try {
                     .of_kafka = row.contains("kind"),
                     .type = row.value("type", ""),
                     .members = row.value("members", 0U),
-                    .has_offset = row.value("has_offset", true)});
+                    .has_offset = row.value("has_offset", true),
+                    .inactive = row.value("inactive", false)});
   }
   return list;
 } catch (const nlohmann::json::exception&) {

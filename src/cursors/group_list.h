@@ -21,6 +21,7 @@ struct GroupRow {
   std::string type = {};      ///< "queue", "share" or "consumer"; empty for a cursor and a classic consumer group
   std::uint32_t members = 0;  ///< of a consumer group or share group
   bool has_offset = true;     ///< false: a consumer group has committed none, and `offset` is the partition's start
+  bool inactive = false;      ///< see metadata::Inactivity
 };
 using GroupList = std::vector<GroupRow>;
 

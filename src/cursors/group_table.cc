@@ -180,12 +180,13 @@ GroupList GroupTable::list() const {
     rows[name] = {group->position(), group->record().stored().offset};
   }
   const Offset end = context_->records.high_watermark();
+  const metadata::Inactivity inactivity{metadata_.inactive_up_to(), context_->loop.wall_ms()};
   GroupList list;
   for (const auto& [name, row] : rows) {
     list.push_back({.name = name, .offset = row.first, .committed = row.second, .end = end});
-    if (partition) add_queue_type(*metadata_.view(), *partition, list.back());
+    if (partition) add_queue_type(*metadata_.view(), *partition, inactivity, list.back());
   }
-  add_kafka_groups(*metadata_.view(), context_->partition, end, list);
+  add_kafka_groups(*metadata_.view(), context_->partition, end, list, inactivity);
   return list;
 }
 

@@ -12,7 +12,8 @@
 
 namespace walrus::cursors {
 
-void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset end, GroupList& rows) {
+void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset end, GroupList& rows,
+                      metadata::Inactivity inactivity) {
   const metadata::PartitionPtr found = view.find_partition(partition);
   if (!found) return;
   for (const std::string& name : metadata::groups_in_topic(view, found->topic->id)) {
@@ -33,17 +34,21 @@ void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset 
                     .of_kafka = true,
                     .type = group->type != metadata::GroupType::kClassic ? name_of(group->type) : "",
                     .members = group->members,
-                    .has_offset = has_offset || cursor != nullptr});
+                    .has_offset = has_offset || cursor != nullptr,
+                    .inactive = inactivity.covers(*group, found->topic->id, position)});
   }
 }
 
-void add_queue_type(const metadata::View& view, const metadata::PartitionInfo& partition, GroupRow& row) {
+void add_queue_type(const metadata::View& view, const metadata::PartitionInfo& partition,
+                    metadata::Inactivity inactivity, GroupRow& row) {
   const metadata::GroupInfo* const state = metadata::find_queue(view, partition, row.name);
   if (state == nullptr) return;
   const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, row.name);
   const bool is_share = group && group->type == metadata::GroupType::kShare && state->queue->settings.of_share_group;
   row.type = is_share ? "share" : "queue";
-  if (is_share) row.members = group->members;
+  if (!is_share) return;
+  row.members = group->members;
+  row.inactive = inactivity.covers(*group, *state);
 }
 
 bool is_for_kafka_group(const metadata::View& view, PartitionId partition, const GroupCall& call) {

@@ -13,16 +13,19 @@
 
 #include "cursors/group_call.h"
 #include "metadata/metadata_client.h"
+#include "metadata/state/consumer_groups/inactivity.h"
 #include "metadata/state/view.h"
 
 namespace walrus::cursors {
 
 /// A row for each consumer group that reads the partition, which has records up to `end`. It replaces the row of an
 /// inherited cursor.
-void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset end, GroupList& rows);
+void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset end, GroupList& rows,
+                      metadata::Inactivity inactivity = {});
 
-/// If the row's group is a work queue, adds its type, and the number of members of its share group.
-void add_queue_type(const metadata::View& view, const metadata::PartitionInfo& partition, GroupRow& row);
+/// If the row's group is a work queue, adds its type, and the members and inactivity of its share group.
+void add_queue_type(const metadata::View& view, const metadata::PartitionInfo& partition,
+                    metadata::Inactivity inactivity, GroupRow& row);
 
 /// The call names a consumer group that reads any partition of this partition's topic.
 bool is_for_kafka_group(const metadata::View& view, PartitionId partition, const GroupCall& call);

@@ -180,6 +180,7 @@ std::optional<NodeFacts> parse_facts(std::string_view text) {
                            .follows_damage = scrub["follows_damage"].flag()},
                  .copies_without_space = metrics["repair"]["without_space"].count(),
                  .cleaner_paused = metrics["cleaner_paused"].flag(),
+                 .deletes_inactive_groups = metrics["metadata"]["deletes_inactive_groups"].flag(),
                  .oidc_error = metrics["oidc_error"].text(),
                  .refused_tokens = metrics["refused_tokens"].count(),
                  .open_despite_users = metrics["open_to_all"].flag() && metrics["has_users"].flag(),

@@ -137,6 +137,7 @@ struct NodeFacts {
   } scrub = {};
   std::uint64_t copies_without_space = 0;
   bool cleaner_paused = false;
+  bool deletes_inactive_groups = false;  ///< within the last day
   std::vector<CertificateExpiry> certificates = {};
   std::string oidc_error = {};
   std::uint64_t refused_tokens = 0;

@@ -60,6 +60,7 @@ inline constexpr auto kKinds = std::to_array<Kind>({
     {"memory_too_small", Severity::kWarning},
     {"memory_nearly_full", Severity::kWarning},
     {"pool_nearly_full", Severity::kWarning},
+    {"inactive_groups_deleted", Severity::kWarning},
     {"link_unstable", Severity::kWarning},
     {"link_corrupts", Severity::kWarning},
     {"foreign_node", Severity::kWarning},

@@ -166,6 +166,14 @@ void check_background_work(const NodeFacts& node, Findings& findings) {
                         "Bring back the node that is down or draining, if there is one. Otherwise add a node, enlarge "
                         "the disk, or trim topics."});
   }
+  if (node.deletes_inactive_groups) {
+    findings.push_back(
+        {kind("inactive_groups_deleted"),
+         fmt::format("node {} has deleted inactive groups within the last day, since the metadata is short of space",
+                     node.id),
+         "Its log has their names and offsets. Delete what is unused, set --offsets-retention-ms, or raise "
+         "--memory-bytes or --metadata-bytes."});
+  }
   if (node.cleaner_paused) {
     findings.push_back({kind("compaction_paused"), fmt::format("compaction is paused on node {}", node.id),
                         "Compacted topics grow, and erased values stay. Turn --pause-cleaner off."});

@@ -58,10 +58,12 @@ std::vector<admin::TopicConfig> broker_configs(const Context& context) {
   constant("group.max.size", kInt, consumer_groups::kMaxMembers, "The most members of a group.");
   constant("offset.metadata.max.bytes", kInt, metadata::kMaxPositionMetadataBytes,
            "The most bytes of metadata with a committed offset.");
+  constexpr std::chrono::milliseconds kLongest = std::chrono::minutes(INT32_MAX);
   setting("offsets.retention.minutes", kInt,
-          std::chrono::ceil<std::chrono::minutes>(own.retention_times.offsets).count(),
+          std::chrono::ceil<std::chrono::minutes>(std::min(own.retention_times.offsets.value_or(kLongest), kLongest))
+              .count(),
           "How long the offsets of an unused group are kept.");
-  configs.back().is_default = own.retention_times.offsets == limits::kOffsetsRetention;
+  configs.back().is_default = !own.retention_times.offsets;
   const metadata::ViewPtr view = context.metadata.view();
   for (admin::TopicConfig& config :
        admin::all_configs(*view, {}, own.topic_defaults.replicas, own.topic_defaults, view->cluster_defaults())) {

@@ -40,6 +40,11 @@ class MetadataClient {
   /// False when the cluster may have decided things that view() does not show.
   bool in_contact() const { return contact().state == Contact::State::kAttached; }
 
+  /// On this node, limits::kInactiveGroupTime has passed since this version was applied; 0 if that holds for none.
+  virtual Version inactive_up_to() const { return 0; }
+  /// Sets it for all clients of the node.
+  virtual void set_inactive_up_to(Version /*version*/) {}
+
   /// Sends a command to the Raft leader, wherever it is. Completes when it is applied *and* visible in view() here.
   /// Errors: kUnavailable (surely not executed), kOutcomeUnknown (may be, or may become, applied; commands are
   /// compare-and-set or idempotent, so proposing the same one again is safe), kRaftNotInitialized, kDetached.

@@ -16,6 +16,7 @@
 #include "metadata/await_proposal.h"
 #include "metadata/state/consumer_groups/group_configs.h"
 #include "metadata/state/consumer_groups/group_names.h"
+#include "metadata/state/consumer_groups/inactivity.h"
 #include "metadata/state/mirrors/copied_offsets.h"
 #include "mirror/commits_past_cut.h"
 #include "mirror/share_groups.h"
@@ -34,11 +35,11 @@ bool is_share_group(const ListedGroup& group) { return group.protocol_type == "s
 class GroupSync {
  public:
   GroupSync(Context& context, std::string mirror, Source& source, const std::vector<metadata::TopicPtr>& topics,
-            bool for_promotion, admin::NamePattern pattern)
+            SyncPurpose purpose, admin::NamePattern pattern)
       : context_(context),
         mirror_(std::move(mirror)),
         source_(source),
-        for_promotion_(for_promotion),
+        for_promotion_(purpose == SyncPurpose::kPromotion),
         pattern_(std::move(pattern)),
         read_after_(context.metadata.view()->version()) {
     const metadata::ViewPtr view = context.metadata.view();
@@ -47,7 +48,12 @@ class GroupSync {
       if (topics_.insert(topic->id).second && view->find_topic(topic->id)) existing.push_back(topic);
     }
     unlisted_ = metadata::copied_groups(*view, existing);
-    std::erase_if(unlisted_, [&](const std::string& name) { return !pattern_.matches(name); });
+    const metadata::Inactivity inactivity{purpose == SyncPurpose::kRefresh ? context.metadata.inactive_up_to() : 0};
+    std::erase_if(unlisted_, [&](const std::string& name) {
+      const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(*view, name);
+      return !pattern_.matches(name) ||
+             (group && group->type != metadata::GroupType::kShare && inactivity.covers(*group));
+    });
   }
 
   io::Flow<SyncedGroups> run() {
@@ -349,11 +355,11 @@ class GroupSync {
 }  // namespace
 
 io::Flow<SyncedGroups> sync_groups(Context& context, std::string mirror, Source& source,
-                                   std::vector<metadata::TopicPtr> topics, bool for_promotion) {
+                                   std::vector<metadata::TopicPtr> topics, SyncPurpose purpose) {
   const auto pattern = admin::NamePattern::compile(source.config().groups());
   SyncedGroups synced;
   if (pattern && !source.config().groups().empty()) {
-    GroupSync sync(context, std::move(mirror), source, topics, for_promotion, *pattern);
+    GroupSync sync(context, std::move(mirror), source, topics, purpose, *pattern);
     synced = co_await sync.run();
   }
   synced.notices.add_all(find_commits_past_cut(*context.metadata.view(), topics));

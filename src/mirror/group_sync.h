@@ -23,10 +23,15 @@ struct SyncedGroups {
   std::uint64_t unselected = 0;  ///< groups that do not match the mirror's pattern
 };
 
-/// REQUIRES: the last describe() of `source` has succeeded. `for_promotion`: all offsets are copied anew, and none may
-/// be in an open transaction.
+enum class SyncPurpose : std::uint8_t {
+  kRefresh,  ///< leaves out the inactive groups that the source does not list: there may be ever more of them
+  kVerification,
+  kPromotion,  ///< all offsets are copied anew, and none may be in an open transaction
+};
+
+/// REQUIRES: the last describe() of `source` has succeeded.
 io::Flow<SyncedGroups> sync_groups(Context& context, std::string mirror, Source& source,
-                                   std::vector<metadata::TopicPtr> topics, bool for_promotion = false);
+                                   std::vector<metadata::TopicPtr> topics, SyncPurpose purpose = SyncPurpose::kRefresh);
 
 /// Adds a warning if the source may hide groups from the mirror's user. A source hides them without an error.
 io::Flow<> check_hidden_groups(Source& source, Notices& notices);

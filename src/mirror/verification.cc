@@ -249,8 +249,9 @@ class Verifier {
   io::Flow<Status> compare_groups() {
     // The barrier gives this read of the offsets a higher version than every read that began earlier.
     WALRUS_CO_TRY(co_await metadata::await_barrier(context_.metadata));
+    const SyncPurpose purpose = request_.for_promotion ? SyncPurpose::kPromotion : SyncPurpose::kVerification;
     const SyncedGroups groups =
-        co_await sync_groups(context_, request_.mirror, source_, topics_without_difference(), request_.for_promotion);
+        co_await sync_groups(context_, request_.mirror, source_, topics_without_difference(), purpose);
     notices_.add_all(groups.notices);
     co_await check_hidden_groups(source_, notices_);
     result_.groups = groups.copied;

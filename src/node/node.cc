@@ -308,7 +308,10 @@ void Node::pause_cleaning(bool paused) {
 
 void Node::set_retention_times(const metadata::RetentionTimes& times) {
   controller_->set_retention_times(times);
-  shards_.post_to_all([times](Shard& shard) { shard.kafka().options.retention_times = times; });
+  shards_.post_to_all([times](Shard& shard) {
+    shard.kafka().options.retention_times = times;
+    shard.offset_expiry().set_retention(times.offsets);
+  });
 }
 
 io::Duration Node::stop_timeout() const { return kStopTimeout + extra_stop_time(*view()); }

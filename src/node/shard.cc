@@ -209,10 +209,10 @@ void Shard::open_text_side() {
 
 void Shard::open_kafka_side() {
   const auto& [loop, transport, metadata, sources, metrics, stats, api] = environment_;
-  coordinator_.emplace(
-      loop, metadata, transport, node_.id(),
-      [this](std::string_view group) { return node_.coordinators_.shard_of(group) == number_; },
-      node_.options_.leader.memory.group_members);
+  const auto owns = [this](std::string_view group) { return node_.coordinators_.shard_of(group) == number_; };
+  coordinator_.emplace(loop, metadata, transport, node_.id(), owns, node_.options_.leader.memory.group_members);
+  offset_expiry_.emplace(loop, metadata, *coordinator_, node_.id(), owns);
+  offset_expiry_->set_retention(node_.options_.kafka.retention_times.offsets);
   kafka::Options options = node_.options_.kafka;
   options.directory = node_.options_.directory;
   options.memory = node_.options_.leader.memory;

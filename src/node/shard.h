@@ -14,6 +14,7 @@
 #include "broker/batch_writer.h"
 #include "broker/broker.h"
 #include "cleaner/cleaner.h"
+#include "consumer_groups/offset_expiry.h"
 #include "controller/deletion/file_deletion.h"
 #include "controller/disk_watch.h"
 #include "controller/failover.h"
@@ -69,6 +70,7 @@ class Shard {
   storage::ShardStore& store() const { return *store_; }
   broker::Broker& broker() { return *broker_; }
   consumer_groups::Coordinator& coordinator() { return *coordinator_; }
+  consumer_groups::OffsetExpiry& offset_expiry() { return *offset_expiry_; }
   controller::RestartWait& restart_wait() { return failover_->restart_wait(); }
   text::Router& router() { return *router_; }
   kafka::Context& kafka() { return *kafka_; }
@@ -107,6 +109,7 @@ class Shard {
   io::SlowLane slow_lane_;
   producers::KafkaProducerIds producer_ids_;
   std::optional<consumer_groups::Coordinator> coordinator_;
+  std::optional<consumer_groups::OffsetExpiry> offset_expiry_;
   kafka::PartitionStates partition_states_;
   std::optional<kafka::Context> kafka_;
   metadata::MetadataClient::Subscription node_table_;

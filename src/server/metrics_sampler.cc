@@ -127,6 +127,7 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
   const std::optional<io::DiskSpace> wal_space = context_.node.volume().wal_space();
   const metadata::NodeInfo* self = view->find_node(context_.config.node_id);
   const cleaner::SharedState& cleaners = context_.node.cleaners();
+  const controller::DeletedGroups& deleted = context_.node.controller().deleted_groups();
   std::optional<stats::BackupFigures> backup = backup_of(context_, *view, health, loop_.wall_ms());
   const auto tolerance =
       raft.leader_id && !has_bad_links_among_running_nodes(*view) ? std::optional(health_.tolerance()) : std::nullopt;
@@ -139,6 +140,8 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Pro
       .metadata_usage = metadata::usage_of(*view),
       .metadata_budget = metadata::budget_of(*view),
       .metadata_budget_node = metadata::node_with_lowest_budget(*view),
+      .deleted_groups = deleted.count,
+      .deletes_groups = deleted.count > 0 && loop_.now() - deleted.last < std::chrono::days(1),
       .topics = view->topic_count(),
       .voters = static_cast<std::uint64_t>(std::ranges::count_if(
           std::views::values(view->nodes()), [](const metadata::NodeInfo& node) { return node.voter; })),

@@ -14,13 +14,13 @@ namespace {
 using namespace parsers;
 
 /// Accepts a time from one second up to `max_ms`.
-Assign retention_time(std::chrono::milliseconds metadata::RetentionTimes::* member, std::uint64_t max_ms,
-                      bool may_be_forever = false) {
+Assign retention_time(auto metadata::RetentionTimes::* member, std::uint64_t max_ms, bool may_be_forever = false) {
   return [=](Config& config, const std::string& text) -> Status {
-    std::uint64_t ms = 0;
-    if (!may_be_forever || (text != "0" && text != "-1")) {
-      WALRUS_ASSIGN(ms, parse_number(text, 1'000, max_ms));
+    if (may_be_forever && (text == "0" || text == "-1")) {
+      config.retention_times.*member = metadata::RetentionTimes::kForever;
+      return {};
     }
+    WALRUS_ASSIGN(const std::uint64_t ms, parse_number(text, 1'000, max_ms));
     config.retention_times.*member = std::chrono::milliseconds(ms);
     return {};
   };
@@ -91,13 +91,13 @@ std::vector<Setting> metadata_settings() {
        .assign = number(&Config::metadata_bytes, limits::kMiB, limits::kMaxMetadataBytes)},
       {.name = "offsets-retention-ms",
        .value = "MS",
-       .default_text = to_string(defaults.offsets.count()),
-       .help = "how long the offsets of an unused consumer group are kept",
-       .assign = retention_time(&RetentionTimes::offsets, kCenturyMs)},
+       .help = "how long unused offsets of consumer groups are kept; 0 or -1: forever; default: while the metadata has "
+               "space",
+       .assign = retention_time(&RetentionTimes::offsets, kCenturyMs, true)},
       {.name = "share-group-retention-ms",
        .value = "MS",
-       .default_text = to_string(defaults.share_groups.count()),
-       .help = "how long an unused share group is kept, and the configs of a missing group; 0 or -1: forever",
+       .help = "how long an unused share group is kept, and the configs of a missing group; 0 or -1: forever; "
+               "default: the group while the metadata has space, the configs for 35 days",
        .assign = retention_time(&RetentionTimes::share_groups, kCenturyMs, true)},
       {.name = "transactional-id-expiration-ms",
        .value = "MS",

@@ -68,7 +68,7 @@ io::Flow<> Collector::sample_all() {
     if (!measures || (!led_.has_changed(*view) && sources_.loop.now() < measured_at_ + kUnchangedRest)) break;
     measured_at_ = sources_.loop.now();
     const bool asked_about_idle = !led_figures_.unknown.empty();
-    led_figures_ = co_await led_.measure(sources_.loop, view);
+    led_figures_ = co_await led_.measure(sources_.loop, view, sources_.metadata.inactive_up_to());
     if (asked_about_idle || led_figures_.unknown.empty()) break;
   }
   if (measures) {
@@ -196,7 +196,8 @@ void Collector::record(std::int64_t tick) {
 
   rows.clear();
   for (const GroupFigures& group : led_figures_.groups) {
-    if (group.lag_records() == 0 || rows.size() == kMaxGroupHistories) break;
+    if (rows.size() == kMaxGroupHistories) break;
+    if (group.lag_records() == 0) continue;
     rows.push_back({group_key(group.topic(), group.name(), group.kind()),
                     {static_cast<float>(group.lag_records()), static_cast<float>(group.lag_seconds())}});
   }

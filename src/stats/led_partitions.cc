@@ -10,7 +10,8 @@
 namespace walrus::stats {
 namespace {
 
-/// The most positions whose lag in seconds is looked up. Kafka's groups without members get at most half of them.
+/// The most positions whose lag in seconds is looked up. Kafka's groups without members get at most half of them, and
+/// inactive ones a tenth.
 constexpr std::size_t kMaxAgedPositions = 100'000;
 
 GroupFigures new_row(const std::string& topic, const std::string& name, GroupFigures::Kind kind) {
@@ -58,6 +59,7 @@ std::string group_key(std::string_view topic, std::string_view name, GroupFigure
 }
 
 void add_share(GroupFigures& sum, const GroupFigures& share) {
+  if (share.partitions() > 0) sum.set_inactive(share.inactive() && (sum.inactive() || sum.partitions() == 0));
   sum.set_partitions(sum.partitions() + share.partitions());
   sum.set_partitions_without_offset(sum.partitions_without_offset() + share.partitions_without_offset());
   sum.set_lag_records(sum.lag_records() + share.lag_records());
@@ -96,16 +98,22 @@ Offset LedPartitions::end_of(const metadata::PartitionInfo& partition) const {
   return std::max(open != nullptr ? open->end : partition.last().base, partition.start());
 }
 
-void LedPartitions::add_lag(GroupFigures& row, const metadata::PartitionInfo& partition, Offset position,
-                            std::uint64_t lag, bool has_readers) {
-  row.set_partitions(row.partitions() + 1);
-  row.set_lag_records(row.lag_records() + lag);
-  if (lag > 0) add_age(row, partition, position, has_readers);
+LedPartitions::Use LedPartitions::use_of(const metadata::ConsumerGroup& group, bool is_inactive) {
+  if (is_inactive) return Use::kInactive;
+  return group.members > 0 ? Use::kRead : Use::kPaused;
 }
 
-bool LedPartitions::add_age(GroupFigures& row, const metadata::PartitionInfo& partition, Offset position,
-                            bool has_readers) {
-  if (aged_ >= (has_readers ? kMaxAgedPositions : kMaxAgedPositions / 2)) return false;
+void LedPartitions::add_lag(GroupFigures& row, const metadata::PartitionInfo& partition, Offset position,
+                            std::uint64_t lag, Use use) {
+  row.set_inactive(use == Use::kInactive && (row.inactive() || row.partitions() == 0));
+  row.set_partitions(row.partitions() + 1);
+  row.set_lag_records(row.lag_records() + lag);
+  if (lag > 0) add_age(row, partition, position, use);
+}
+
+bool LedPartitions::add_age(GroupFigures& row, const metadata::PartitionInfo& partition, Offset position, Use use) {
+  const std::size_t divisor = use == Use::kInactive ? 10 : 2;
+  if (aged_ >= (use == Use::kRead ? kMaxAgedPositions : kMaxAgedPositions / divisor)) return false;
   ++aged_;
   const Offset first = std::max({position, partition.start(), partition.readable_start()});
   RecordAges::Known& known = ages_.ask(partition, group_key({}, row.name(), row.kind()), first);
@@ -118,16 +126,19 @@ bool LedPartitions::add_text_groups(GroupRows& rows, const metadata::View& view,
                                     const metadata::PartitionInfo& partition) {
   bool any = false;
   for (const auto& [name, group] : groups) {
-    if (group.queue) row_of(rows, partition.topic->name, name, GroupFigures::QUEUE);
+    const metadata::ConsumerGroupPtr shared =
+        group.of_share_group() ? metadata::find_consumer_group(view, name) : nullptr;
+    const Use use = shared ? use_of(*shared, inactivity_.covers(*shared, group)) : Use::kRead;
+    if (group.queue) {
+      GroupFigures& listed = row_of(rows, partition.topic->name, name, GroupFigures::QUEUE);
+      if (listed.partitions() == 0) listed.set_inactive(use == Use::kInactive);
+    }
     if (partition.last().leader != self_ || !is_in_use(name, group, partition)) continue;
     if (metadata::inherited_cursor(view, partition, name) != nullptr) continue;  // see add_kafka_group()
     any = true;
     GroupFigures& row =
         row_of(rows, partition.topic->name, name, group.queue ? GroupFigures::QUEUE : GroupFigures::CURSOR);
-    const metadata::ConsumerGroupPtr shared =
-        group.of_share_group() ? metadata::find_consumer_group(view, name) : nullptr;
-    add_lag(row, partition, group.offset, metadata::lag_of(group, partition.start(), end_of(partition)),
-            !shared || shared->members > 0);
+    add_lag(row, partition, group.offset, metadata::lag_of(group, partition.start(), end_of(partition)), use);
     if (group.active_minutes >= metadata::GroupInfo::kMinutesOfUse) row.set_is_relied_on(true);
     if (!group.queue) continue;
     row.set_failed(row.failed() + group.queue->failures.size());
@@ -156,14 +167,16 @@ const LedPartitions::LedOfTopic& LedPartitions::led_of(Sums& sums, const metadat
 
 /// Computes the lag by subtraction, since many groups may each lack most offsets of a large topic.
 void LedPartitions::add_partitions_without_offset(const LedOfTopic& led, const metadata::ConsumerGroup& group,
-                                                  GroupInTopic& to) {
+                                                  PartitionId topic, GroupInTopic& to) {
+  const Use use = use_of(group, inactivity_.covers(group, topic, nullptr));
+  if (to.row.partitions() == 0) to.row.set_inactive(use == Use::kInactive);
   to.row.set_partitions_without_offset(led.partitions - to.row.partitions());
   to.row.set_partitions(led.partitions);
   to.row.set_lag_records(to.row.lag_records() + led.records - std::min(led.records, to.records));
   for (const metadata::PartitionPtr& partition : led.with_records) {
     const metadata::ConsumerPosition* const position = group.positions.find(partition->id);
     if (position != nullptr && position->has_offset()) continue;
-    if (!add_age(to.row, *partition, partition->start(), group.members > 0)) break;
+    if (!add_age(to.row, *partition, partition->start(), use)) break;
   }
 }
 
@@ -197,7 +210,7 @@ std::size_t LedPartitions::add_unread_partitions(Sums& sums, const metadata::Vie
   row.set_lag_records(row.lag_records() + led.records - std::min(led.records, cursor.records));
   for (const metadata::PartitionPtr& partition : led.with_records) {
     ++entries;
-    if (!view.groups(*partition)->contains(name) && !add_age(row, *partition, partition->start(), true)) break;
+    if (!view.groups(*partition)->contains(name) && !add_age(row, *partition, partition->start(), Use::kRead)) break;
   }
   return entries;
 }
@@ -215,7 +228,8 @@ void LedPartitions::add_kafka_group(Sums& sums, const metadata::View& view, cons
     if (topic && is_share && group.members > 0) row_of(sums.text_groups, topic->name, name, kind);
     if (topic) topics[id].row = new_row(topic->name, name, GroupFigures::KAFKA);
   }
-  const auto add_offset = [&](const metadata::PartitionPtr& partition, Offset offset) {
+  const auto add_offset = [&](const metadata::PartitionPtr& partition, Offset offset,
+                              const metadata::ConsumerPosition* position) {
     GroupInTopic& in_topic = topics[partition->topic->id];
     ++in_topic.offsets;
     if (partition->last().leader != self_) return;
@@ -223,11 +237,11 @@ void LedPartitions::add_kafka_group(Sums& sums, const metadata::View& view, cons
     const Offset end = end_of(*partition);
     in_topic.records += end - partition->start();
     add_lag(in_topic.row, *partition, offset, metadata::lag_of({.offset = offset}, partition->start(), end),
-            group.members > 0);
+            use_of(group, inactivity_.covers(group, partition->topic->id, position)));
   };
   group.positions.each([&](const metadata::ConsumerPosition& position) {
     const metadata::PartitionPtr partition = view.find_partition(position.partition);
-    if (partition && position.has_offset()) add_offset(partition, position.offset);
+    if (partition && position.has_offset()) add_offset(partition, position.offset, &position);
   });
   for (auto& [id, in_topic] : topics) {
     const metadata::TopicPtr topic = view.find_topic(id);
@@ -235,7 +249,7 @@ void LedPartitions::add_kafka_group(Sums& sums, const metadata::View& view, cons
     for (std::uint32_t index = 0; inherits && index < topic->partitions; ++index) {
       const metadata::PartitionPtr partition = view.find_partition(*topic, index);
       if (const auto* cursor = metadata::heritable_cursor(view, *partition, name)) {
-        add_offset(partition, cursor->offset);
+        add_offset(partition, cursor->offset, nullptr);
       }
     }
     if (in_topic.offsets < topic->partitions && group.reads_all_partitions_of(id)) {
@@ -244,9 +258,9 @@ void LedPartitions::add_kafka_group(Sums& sums, const metadata::View& view, cons
         LedOfTopic rest = led;  // so that only partitions without a cursor get the age of their first record
         std::erase_if(rest.with_records,
                       [&](const auto& one) { return metadata::heritable_cursor(view, *one, name) != nullptr; });
-        add_partitions_without_offset(rest, group, in_topic);
+        add_partitions_without_offset(rest, group, id, in_topic);
       } else {
-        add_partitions_without_offset(led, group, in_topic);
+        add_partitions_without_offset(led, group, id, in_topic);
       }
     }
     if (in_topic.row.partitions() > 0) sums.groups.add(std::move(in_topic.row));
@@ -282,7 +296,9 @@ std::size_t LedPartitions::add_stripe(Sums& sums, const metadata::View& view, co
   return entries;
 }
 
-io::Flow<LedPartitions::Figures> LedPartitions::measure(io::Loop& loop, metadata::ViewPtr view) {
+io::Flow<LedPartitions::Figures> LedPartitions::measure(io::Loop& loop, metadata::ViewPtr view,
+                                                        metadata::Version inactive_up_to) {
+  inactivity_ = {inactive_up_to, loop.wall_ms()};
   std::erase_if(open_, [&](const auto& entry) {
     const metadata::PartitionPtr partition = view->find_partition(entry.first);
     return !partition || partition->last().id > entry.second.segment;

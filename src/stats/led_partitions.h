@@ -16,6 +16,7 @@
 #include "broker/shard_sample.h"
 #include "io/flow.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/consumer_groups/inactivity.h"
 #include "metadata/state/view.h"
 #include "stats.pb.h"
 #include "stats/record_ages.h"
@@ -63,11 +64,14 @@ class LedPartitions {
   /// False if measure() would find the same as last time, apart from the ages.
   bool has_changed(const metadata::View& view) const;
   /// Measures in steps. Only one call may run at a time.
-  io::Flow<Figures> measure(io::Loop& loop, metadata::ViewPtr view);
+  io::Flow<Figures> measure(io::Loop& loop, metadata::ViewPtr view, metadata::Version inactive_up_to = 0);
   /// Brings the ages in the figures of the last measure() up to date.
   void update_ages(Figures& figures);
 
  private:
+  /// Of a group in a partition.
+  enum class Use : std::uint8_t { kRead, kPaused, kInactive };
+  static Use use_of(const metadata::ConsumerGroup& group, bool is_inactive);
   using GroupRows = std::map<std::string, GroupFigures>;
   /// The partitions of a topic that this node leads.
   struct LedOfTopic {
@@ -104,7 +108,8 @@ class LedPartitions {
   std::size_t add_stripe(Sums& sums, const metadata::View& view, const metadata::View::Stripe& stripe);
   void add_kafka_group(Sums& sums, const metadata::View& view, const std::string& name,
                        const metadata::ConsumerGroup& group);
-  void add_partitions_without_offset(const LedOfTopic& led, const metadata::ConsumerGroup& group, GroupInTopic& to);
+  void add_partitions_without_offset(const LedOfTopic& led, const metadata::ConsumerGroup& group, PartitionId topic,
+                                     GroupInTopic& to);
   void count_cursors(Sums& sums, const metadata::Groups& groups, const metadata::PartitionInfo& partition) const;
   /// Adds the partitions in which the cursor does not exist yet. Returns how many entries it has read.
   std::size_t add_unread_partitions(Sums& sums, const metadata::View& view, const CursorKey& key,
@@ -115,16 +120,17 @@ class LedPartitions {
   const broker::OpenSegment* open_segment(const metadata::PartitionInfo& partition) const;
   Offset end_of(const metadata::PartitionInfo& partition) const;
   void add_lag(GroupFigures& row, const metadata::PartitionInfo& partition, Offset position, std::uint64_t lag,
-               bool has_readers);
+               Use use);
   /// Returns false once the limit on positions that get an age is reached.
-  bool add_age(GroupFigures& row, const metadata::PartitionInfo& partition, Offset position, bool has_readers);
+  bool add_age(GroupFigures& row, const metadata::PartitionInfo& partition, Offset position, Use use);
   /// Returns false unless this node leads the partition and a cursor or work queue is in use there.
   bool add_text_groups(GroupRows& rows, const metadata::View& view, const metadata::Groups& groups,
                        const metadata::PartitionInfo& partition);
 
   const NodeId self_;
   RecordAges& ages_;
-  metadata::ViewPtr measured_;  // of the last measure(); null once the shards have reported a change
+  metadata::Inactivity inactivity_;  // of the last measure()
+  metadata::ViewPtr measured_;       // of the last measure(); null once the shards have reported a change
   std::unordered_map<PartitionId, broker::OpenSegment> open_;
   std::map<std::string, DeadLetterCount> dead_letters_;  // by group_key()
   // By group_key(): the partitions in which the last measure() found a lag.

@@ -135,6 +135,8 @@ Json metadata_json(const NodeMetrics& metrics) {
           {"budget_node_id", metrics.metadata_budget_node.value()},
           {"used_bytes", metrics.metadata_usage.bytes()},
           {"snapshot_bytes", metrics.raft.snapshot_bytes},
+          {"inactive_groups_deleted", metrics.deleted_groups},
+          {"deletes_inactive_groups", metrics.deletes_groups},
           {"tables", std::move(tables)}};
 }
 

@@ -33,6 +33,8 @@ struct NodeMetrics {
   metadata::Usage metadata_usage = {};
   std::uint64_t metadata_budget = 0;
   NodeId metadata_budget_node = {};  ///< as metadata::node_with_lowest_budget()
+  std::uint64_t deleted_groups = 0;  ///< inactive ones, for lack of space, since the start
+  bool deletes_groups = false;       ///< one of them within the last day
   std::uint64_t topics = 0;
   std::uint64_t voters = 0;                      ///< members of the Raft group that vote
   std::vector<metadata::NodeInfo> members = {};  ///< of the Raft group

@@ -175,6 +175,7 @@ Json group_row(const metadata::View& view, const GroupFigures& group) {
   if (const metadata::ConsumerGroupPtr kafka = kafka_group_of(view, group)) {
     row["type"] = name_of(kafka->type);
     row["members"] = kafka->members;
+    row["inactive"] = group.inactive();
   }
   return row;
 }
@@ -220,7 +221,7 @@ Json overview_json(const metadata::View& view, const NodeMetrics& own, const Clu
   const Json verdict = health::verdict_json(judge_cluster(view, own, figures, may_see));
   Json groups = Json::array();
   for (const GroupFigures& group : figures.groups) {
-    if (groups.size() == kOverviewRows || group.lag_records() == 0) break;
+    if (groups.size() == kOverviewRows || group.lag_records() == 0 || group.inactive()) break;
     if (viewer.sees(group)) groups.push_back(group_row(view, group));
   }
   Json json{{"node_id", own.raft.node_id.value()},

@@ -99,6 +99,8 @@ void add_metadata_series(Exposition& out, const NodeMetrics& metrics) {
   by_table(&metadata::TableUse::bytes);
   out.family("metadata_entries", "gauge", "entries of the table");
   by_table(&metadata::TableUse::entries);
+  out.counter("inactive_groups_deleted_total",
+              "inactive groups that this node has deleted for lack of space in the metadata", metrics.deleted_groups);
   out.gauge("raft_snapshot_bytes", "size of this node's newest Raft snapshot", metrics.raft.snapshot_bytes);
 }
 
@@ -285,7 +287,8 @@ void add_topic_series(Exposition& out, const Collector& collector, const Viewer&
   out.gauge("partitions_led", "partitions that this node leads", collector.led().partitions);
 }
 
-/// Each group gets one row for all the topics that `viewer` may not see. That row is stored in `sums`.
+/// Each group gets one row for all the topics that `viewer` may not see, and one more for those in which it is
+/// inactive. They are stored in `sums`.
 void hide_topics(const Viewer& viewer, std::vector<const GroupFigures*>& groups,
                  std::map<std::string, GroupFigures>& sums) {
   std::vector<const GroupFigures*> shown;
@@ -294,7 +297,8 @@ void hide_topics(const Viewer& viewer, std::vector<const GroupFigures*>& groups,
       shown.push_back(group);
       continue;
     }
-    const auto [sum, is_new] = sums.try_emplace(group_key({}, group->name(), group->kind()), *group);
+    const auto [sum, is_new] =
+        sums.try_emplace(group_key(group->inactive() ? "inactive" : "", group->name(), group->kind()), *group);
     sum->second.clear_topic();
     if (is_new) {
       shown.push_back(&sum->second);
@@ -310,7 +314,7 @@ void add_group_series(Exposition& out, const Collector& collector, const metadat
   std::vector<const GroupFigures*> queues;
   for (const GroupFigures& group : collector.led().groups) {
     if (group.partitions() > 0) groups.push_back(&group);
-    if (group.kind() == GroupFigures::QUEUE) queues.push_back(&group);
+    if (group.kind() == GroupFigures::QUEUE && !group.inactive()) queues.push_back(&group);
   }
   groups.resize(std::min(groups.size(), kMaxGroupSeries));
   const auto listed_end = queues.begin() + static_cast<std::ptrdiff_t>(std::min(queues.size(), kMaxQueueSeries));
@@ -335,6 +339,12 @@ void add_group_series(Exposition& out, const Collector& collector, const metadat
     return names(group) + "," + label("kind", kind_name(group->kind())) +
            (has_type ? "," + label("type", name_of(kafka->type)) : "");
   };
+  // Inactive groups have a series of their own, so that no alert on lag fires for them.
+  out.family("inactive_group_lag_records", "gauge", "unread records of a group that has been unused for a week");
+  for (const GroupFigures* group : groups) {
+    if (group->inactive()) out.sample(with_kind(group), group->lag_records());
+  }
+  std::erase_if(groups, [](const GroupFigures* group) { return group->inactive(); });
   out.family("group_lag_records", "gauge", "unread records in the partitions that this node leads");
   for (const GroupFigures* group : groups) out.sample(with_kind(group), group->lag_records());
   out.family("group_lag_seconds", "gauge", "age of the oldest of these records");

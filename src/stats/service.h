@@ -33,12 +33,13 @@ struct ClusterFigures {
     std::vector<float> rates = std::vector<float>(kTrafficColumns);
     std::vector<float> recent = {};
     std::uint64_t groups = 0;
-    std::uint64_t lag_records = 0;              ///< of the worst group
-    double lag_seconds = 0;                     ///< of the worst group
+    std::uint64_t lag_records = 0;              ///< of the worst active group
+    double lag_seconds = 0;                     ///< of the worst active group
     std::vector<std::size_t> group_ranks = {};  ///< indexes into ClusterFigures::groups
 
     void add_group(const GroupFigures& group) {
       ++groups;
+      if (group.inactive()) return;
       lag_records = std::max(lag_records, group.lag_records());
       lag_seconds = std::max(lag_seconds, group.lag_seconds());
     }

@@ -7,6 +7,7 @@
 namespace walrus::stats {
 
 bool lags_more(const GroupFigures& one, const GroupFigures& other) {
+  if (one.inactive() != other.inactive()) return other.inactive();
   if (one.lag_seconds() != other.lag_seconds()) return one.lag_seconds() > other.lag_seconds();
   if (one.lag_records() != other.lag_records()) return one.lag_records() > other.lag_records();
   return one.topic() != other.topic() ? one.topic() < other.topic() : one.name() < other.name();
@@ -14,7 +15,7 @@ bool lags_more(const GroupFigures& one, const GroupFigures& other) {
 
 bool fails_more(const GroupFigures& one, const GroupFigures& other) {
   const auto dead = [](const GroupFigures& group) {
-    return std::tuple(group.kind() == GroupFigures::QUEUE, group.dead_waiting(), group.dead());
+    return std::tuple(group.kind() == GroupFigures::QUEUE, !group.inactive(), group.dead_waiting(), group.dead());
   };
   return dead(one) != dead(other) ? dead(one) > dead(other) : lags_more(one, other);
 }

@@ -11,7 +11,7 @@ namespace walrus::stats {
 inline constexpr std::size_t kMaxReportedGroups = 10'000;
 inline constexpr std::size_t kMaxQueueSeries = 200;
 
-/// The order of groups with the worst lag first.
+/// The order of groups with the worst lag first, and the inactive ones last.
 bool lags_more(const GroupFigures& one, const GroupFigures& other);
 /// The order of work queues with the most dead letters first.
 bool fails_more(const GroupFigures& one, const GroupFigures& other);

@@ -8,10 +8,29 @@ from console_case import ConsoleCase, call
 from issuer import Issuer
 from node_case import ROOT_PASSWORD
 from nodes import until
+from passed_time import let_days_pass
 from transactional import Transactional
 
 
 class Operations(ConsoleCase):
+    def test_a_group_that_has_paused_for_a_week_is_inactive_and_not_behind(self):
+        node, page = self.start(), self.page
+        self.topic(node, "jobs", [b"job"] * 3)
+        kafka = Connection(recording.load()["schemas"], node.kafka_port, 120)
+        self.addCleanup(kafka.socket.close)
+        kafka.ask("OffsetCommit", 9, {"GroupId": "audit", "Topics": [{"Name": "jobs", "Partitions": [{"CommittedOffset": 1}]}]})
+        until(lambda: call(node, "GET", "cluster")["lagging_groups"], "it is behind")
+        node.process.terminate()
+        node.process.wait()
+        let_days_pass(node, 8)
+        self.await_log(self.launch(node), "Kafka clients can connect")
+        page.open(node, "groups")
+        page.see_column("Groups", "Lag in time", ["inactive"])
+        page.click("audit")
+        page.see("inactive", "dl")
+        page.open(node, "")
+        page.see("No group is behind.")
+
     def test_the_groups_of_kafka_4_are_listed_and_moved(self):
         node, page = self.start(), self.page
         self.topic(node, "jobs", [b"job"] * 3)

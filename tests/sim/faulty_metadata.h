@@ -32,6 +32,7 @@ class FaultyMetadata final : public metadata::MetadataClient {
 
   metadata::ViewPtr view() const override { return frozen_ ? frozen_ : real_->view(); }
   const metadata::Contact& contact() const override { return real_->contact(); }
+  metadata::Version inactive_up_to() const override { return real_->inactive_up_to(); }
   Subscription subscribe_to_contact(const std::function<void()>& changed) override {
     return real_->subscribe_to_contact(changed);
   }

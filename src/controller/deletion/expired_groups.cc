@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "metadata/state/budget.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/consumer_groups/group_configs.h"
 #include "metadata/state/consumer_groups/group_expiry.h"
 
 namespace walrus::controller {
@@ -16,9 +17,12 @@ namespace {
 constexpr int kGroupsOfACommand = 128;
 static_assert(kGroupsOfACommand * (metadata::kMaxConsumerGroupBytes + 64) < limits::kMaxCommandBytes);
 
-void add_consumer_group(const std::string& name, const metadata::ConsumerGroup& group,
-                        std::vector<metadata::Command>& commands) {
-  if (commands.empty() || commands.back().commit_offsets().changes_size() == kGroupsOfACommand) commands.emplace_back();
+}  // namespace
+
+void add_deletion(const std::string& name, const metadata::ConsumerGroup& group,
+                  std::vector<metadata::Command>& commands) {
+  const int in_last = commands.empty() ? 0 : commands.back().commit_offsets().changes_size();
+  if (in_last == 0 || in_last == kGroupsOfACommand) commands.emplace_back();
   metadata::CommitOffsets::Change& change = *commands.back().mutable_commit_offsets()->add_changes();
   change.set_group(name);
   change.set_epoch(group.epoch.value());
@@ -27,15 +31,13 @@ void add_consumer_group(const std::string& name, const metadata::ConsumerGroup& 
   change.set_revision(group.revision + 1);  // no effect if its coordinator has changed it meanwhile
 }
 
-void add_name(const std::string& name, metadata::Version last_use, std::vector<metadata::Command>& commands) {
+void add_deletion(const std::string& name, metadata::Version last_use, std::vector<metadata::Command>& commands) {
   const int in_last = commands.empty() ? 0 : commands.back().expire_groups().groups_size();
   if (in_last == 0 || in_last == kGroupsOfACommand) commands.emplace_back();
   metadata::ExpireGroups::Group& group = *commands.back().mutable_expire_groups()->add_groups();
   group.set_name(name);
   group.set_last_use(last_use);
 }
-
-}  // namespace
 
 std::vector<metadata::Command> plan_expired_groups(const metadata::View& view, std::size_t stripe,
                                                    const PassedTime& time, const metadata::RetentionTimes& retention) {
@@ -44,25 +46,27 @@ std::vector<metadata::Command> plan_expired_groups(const metadata::View& view, s
     return std::cmp_greater(time.ms_since(index), age.count());
   };
   const auto& groups = view.stripe(stripe).consumer_groups;
+  const milliseconds of_offsets = retention.offsets.value_or(metadata::RetentionTimes::kForever);
   std::vector<metadata::Command> commands;
   for (const auto& [name, group] : groups) {
     if (group->members > 0 || !group->pending.empty() || group->type == metadata::GroupType::kShare) continue;
     const bool has_offsets = group->positions.size() > 0;
-    const auto life =
-        has_offsets ? retention.offsets : std::min<milliseconds>(retention.offsets, limits::kEmptyGroupLife);
-    if (is_older(group->changed, life)) add_consumer_group(name, *group, commands);
+    const auto life = has_offsets ? of_offsets : std::min<milliseconds>(of_offsets, limits::kEmptyGroupLife);
+    if (is_older(group->changed, life)) add_deletion(name, *group, commands);
   }
-  if (!view.has(metadata::Feature::kBudget) || retention.share_groups == milliseconds(0)) return commands;
-  const auto consider = [&](const std::string& name, metadata::Version changed) {
-    if (!is_older(changed, retention.share_groups)) return;  // for most groups, this avoids reading their work queues
+  if (!view.has(metadata::Feature::kBudget)) return commands;
+  const milliseconds life = retention.share_groups.value_or(limits::kShareGroupLife);
+  const auto consider = [&](const std::string& name, metadata::Version changed, bool only_without_queues) {
+    if (!is_older(changed, life)) return;  // for most groups, this avoids reading their work queues
+    if (only_without_queues && !metadata::share_partitions(view, name).empty()) return;
     const auto last_use = metadata::last_use_of_group(view, name);
-    if (last_use && is_older(*last_use, retention.share_groups)) add_name(name, *last_use, commands);
+    if (last_use && is_older(*last_use, life)) add_deletion(name, *last_use, commands);
   };
   for (const auto& [name, group] : groups) {
-    if (group->type == metadata::GroupType::kShare) consider(name, group->changed);
+    if (group->type == metadata::GroupType::kShare) consider(name, group->changed, !retention.share_groups);
   }
   for (const auto& [name, configured] : view.stripe(stripe).group_configs) {
-    if (!groups.contains(name)) consider(name, configured->changed);
+    if (!groups.contains(name)) consider(name, configured->changed, false);
   }
   return commands;
 }

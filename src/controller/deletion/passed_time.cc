@@ -71,6 +71,12 @@ void PassedTime::thin_out() {
   marks_ = std::move(left);
 }
 
+metadata::Version PassedTime::last_older_than(milliseconds age) const {
+  const auto younger = std::ranges::partition_point(
+      marks_, [&](const Mark& mark) { return std::cmp_greater(passed_ms_ - mark.ms, age.count()); });
+  return younger == marks_.begin() ? 0 : std::prev(younger)->version;
+}
+
 void PassedTime::adopt_earlier(const PassedTime& other) {
   const Mark first = marks_.front();
   const auto age_of = [&](const Mark& mark) { return other.passed_ms_ - mark.ms; };

@@ -8,6 +8,7 @@
 // Pure: time comes in as an argument. One thread.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -33,6 +34,8 @@ class PassedTime {
 
   /// Milliseconds since the command with this Raft index was applied, or since the count began if that was later.
   std::uint64_t ms_since(metadata::Version index) const;
+  /// The last index for which ms_since() is more than `age`; 0 if there is none.
+  metadata::Version last_older_than(std::chrono::milliseconds age) const;
   /// Takes over what another node knows of the time before this count began. REQUIRES: observe() has seen a version.
   void adopt_earlier(const PassedTime& other);
   /// The system time at the first observed version.

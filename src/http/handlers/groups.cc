@@ -35,6 +35,7 @@ struct Standing {
   Offset end;
   bool has_offset = true;
   std::uint32_t members = 0;
+  bool inactive = false;
 };
 
 struct Standings {
@@ -69,7 +70,8 @@ io::Flow<Standings> find_standings(Exchange& exchange, const Partitions& partiti
                                .offset = row.of_kafka ? row.committed : row.offset,
                                .end = row.end,
                                .has_offset = row.has_offset,
-                               .members = row.members});
+                               .members = row.members,
+                               .inactive = row.inactive});
       }
     }
   }
@@ -289,6 +291,7 @@ Handled get_group(Exchange& exchange) {
     group.set_partitions_without_offset(current.partitions_without_offset());
     if (current.lag_records() == 0) group.set_lag_seconds(0);
   }
+  group.set_inactive(!standings.known.empty() && std::ranges::all_of(standings.known, &Standing::inactive));
   Json json = group_json(*view, group);
   json.update(details);
   json["unanswered_partitions"] = standings.unanswered;

@@ -36,7 +36,7 @@ MetadataCore::MetadataCore(io::Loop& loop, io::Transport& transport, MetadataSer
       message_sender_(transport),
       snapshot_sender_(transport) {
   link_->target = this;
-  own_client_ = make_own_client(*this, feed_);
+  own_client_ = make_own_client(*link_, feed_);
 }
 
 Status MetadataCore::open(io::Disk& disk) {

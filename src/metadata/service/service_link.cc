@@ -1,5 +1,6 @@
 #include "metadata/service/service_link.h"
 
+#include <atomic>
 #include <utility>
 
 namespace walrus::metadata {
@@ -8,10 +9,12 @@ namespace {
 /// The part of a client that the feed of its loop serves.
 class FeedClient : public MetadataClient {
  public:
-  explicit FeedClient(ViewFeed& feed) : feed_(feed) {}
+  FeedClient(ServiceLink& link, ViewFeed& feed) : inactive_up_to_(link.inactive_up_to), feed_(feed) {}
 
   ViewPtr view() const override { return feed_.view(); }
   const Contact& contact() const override { return feed_.contact(); }
+  Version inactive_up_to() const override { return inactive_up_to_.load(std::memory_order_relaxed); }
+  void set_inactive_up_to(Version version) override { inactive_up_to_.store(version, std::memory_order_relaxed); }
   Subscription subscribe_to_contact(const std::function<void()>& changed) override {
     return feed_.subscribe_to_contact(changed);
   }
@@ -26,12 +29,13 @@ class FeedClient : public MetadataClient {
   }
 
  private:
+  std::atomic<Version>& inactive_up_to_;
   ViewFeed& feed_;
 };
 
 class OwnClient final : public FeedClient {
  public:
-  OwnClient(ProposalTarget& target, ViewFeed& feed) : FeedClient(feed), target_(target) {}
+  OwnClient(ServiceLink& link, ViewFeed& feed) : FeedClient(link, feed), target_(*link.target) {}
 
   void propose(Command command, ProposeDone done) override { target_.propose(command, std::move(done)); }
   void barrier(io::Done done) override { target_.barrier(std::move(done)); }
@@ -43,7 +47,7 @@ class OwnClient final : public FeedClient {
 class RemoteClient final : public FeedClient {
  public:
   RemoteClient(std::shared_ptr<ServiceLink> link, const std::shared_ptr<RemoteFeed>& feed)
-      : FeedClient(feed->feed), link_(std::move(link)), remote_(feed) {
+      : FeedClient(*link, feed->feed), link_(std::move(link)), remote_(feed) {
     link_->loop.post([link = link_, remote = remote_] {
       if (link->target != nullptr) link->target->attach(remote);
     });
@@ -90,8 +94,8 @@ class RemoteClient final : public FeedClient {
 
 }  // namespace
 
-std::unique_ptr<MetadataClient> make_own_client(ProposalTarget& target, ViewFeed& feed) {
-  return std::make_unique<OwnClient>(target, feed);
+std::unique_ptr<MetadataClient> make_own_client(ServiceLink& link, ViewFeed& feed) {
+  return std::make_unique<OwnClient>(link, feed);
 }
 
 std::unique_ptr<MetadataClient> make_remote_client(std::shared_ptr<ServiceLink> link, io::Loop& loop) {

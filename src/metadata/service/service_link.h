@@ -2,6 +2,7 @@
 // loops. Either side may end first; the other one sees that here.
 #pragma once
 
+#include <atomic>
 #include <memory>
 
 #include "io/loop.h"
@@ -30,12 +31,13 @@ class ProposalTarget {
 
 struct ServiceLink {
   explicit ServiceLink(io::Loop& of) : loop(of) {}
-  io::Loop& loop;                    ///< the service's loop
-  ProposalTarget* target = nullptr;  ///< on that loop only; null when the service has stopped
+  io::Loop& loop;                           ///< the service's loop
+  ProposalTarget* target = nullptr;         ///< on that loop only; null when the service has stopped
+  std::atomic<Version> inactive_up_to = 0;  ///< see MetadataClient
 };
 
-/// The client of the service's own loop.
-std::unique_ptr<MetadataClient> make_own_client(ProposalTarget& target, ViewFeed& feed);
+/// The client of the service's own loop. REQUIRES: `link` has its target, and lives while the client is used.
+std::unique_ptr<MetadataClient> make_own_client(ServiceLink& link, ViewFeed& feed);
 /// A client for `loop`. Called on the service's loop, or while no other thread runs yet.
 std::unique_ptr<MetadataClient> make_remote_client(std::shared_ptr<ServiceLink> link, io::Loop& loop);
 

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "controller/deletion/expired_transactions.h"
+#include "controller/deletion/inactive_groups.h"
 #include "metadata/state/budget.h"
 #include "tests/fakes/group_commands.h"
 
@@ -33,6 +34,9 @@ class ExpiredGroups : public testing::Test {
     for (std::size_t i = 0; i < metadata::View::kStripes; ++i) {
       std::ranges::move(plan_expired_groups(*cluster_.view(), i, time_, retention_), std::back_inserter(commands));
     }
+    InactiveGroups inactive(time_, retention_);
+    for (std::size_t i = 0; i < metadata::View::kStripes; ++i) inactive.add_stripe(*cluster_.view(), i);
+    std::ranges::move(inactive.plan(*cluster_.view()), std::back_inserter(commands));
     return commands;
   }
   void expire_after(io::Duration time) {
@@ -47,12 +51,12 @@ class ExpiredGroups : public testing::Test {
   std::uint64_t entries(metadata::Table table) { return metadata::usage_of(*cluster_.view())[table].entries; }
 
   testing_fakes::ClusterWithGroups cluster_;
-  metadata::RetentionTimes retention_{.share_groups = days(2)};
+  metadata::RetentionTimes retention_{.offsets = days(7), .share_groups = days(2)};
   PassedTime time_;
   io::TimePoint now_{};
 };
 
-TEST_F(ExpiredGroups, AreThoseUnusedForAWeek) {
+TEST_F(ExpiredGroups, AreThoseUnusedForTheirRetention) {
   pass(std::chrono::hours(24 * 7 - 1));
   EXPECT_TRUE(plan().empty());
   pass(std::chrono::hours(24));
@@ -119,6 +123,60 @@ TEST_F(ExpiredGroups, AShareGroupStaysWithMembersOrWithoutARetention) {
   retention_.share_groups = {};
   expire_after(days(3));
   EXPECT_EQ(entries(metadata::Table::kCursors), 2U);
+}
+
+class PausedGroups : public ExpiredGroups {
+ protected:
+  PausedGroups() {
+    retention_ = {};
+    cluster_.set_budget(limits::kMiB);
+  }
+  std::uint64_t percent() { return 100 * metadata::usage_of(*cluster_.view()).bytes() / limits::kMiB; }
+  void add_groups(const std::string& prefix, std::uint64_t up_to_percent) {
+    for (int i = 0; percent() < up_to_percent; ++i) ASSERT_TRUE(cluster_.commit(prefix + std::to_string(i), "logs"));
+  }
+};
+
+TEST_F(PausedGroups, StayWhileTheMetadataHasSpace) {
+  make_share_group();
+  ASSERT_TRUE(cluster_.set_members("without-offsets", GroupType::kShare, 0));
+  add_groups("old", 70);
+  expire_after(days(40));
+  EXPECT_TRUE(exists("billing") && exists("mail") && exists("old0"));
+  EXPECT_FALSE(exists("without-offsets"));
+}
+
+TEST_F(PausedGroups, MakeRoomOnceTheyAreInactiveTheLongestUnusedFirst) {
+  make_share_group();
+  add_groups("old", 50);
+  pass(days(1));
+  add_groups("newer", 99);
+  expire_after(days(5));
+  EXPECT_EQ(percent(), 99U);
+  ASSERT_TRUE(cluster_.commit("old1", "logs"));
+  expire_after(days(4));
+  EXPECT_EQ(percent(), InactiveGroups::kFilledPercent - 1);
+  EXPECT_FALSE(exists("billing") || exists("old0") || exists("old2"));
+  EXPECT_TRUE(exists("old1") && exists("newer0") && exists("mail"));
+  add_groups("more", 80);
+  expire_after(days(30));
+  add_groups("last", 80);
+  expire_after(days(0));
+  EXPECT_FALSE(exists("mail"));
+}
+
+TEST_F(PausedGroups, AFewStayWhenOthersFillTheMetadata) {
+  pass(days(8));
+  add_groups("flood", 99);
+  expire_after(days(1));
+  EXPECT_TRUE(exists("billing"));
+}
+
+TEST_F(PausedGroups, WithARetentionTimeNeverMakeRoom) {
+  retention_.offsets = metadata::RetentionTimes::kForever;
+  add_groups("old", 99);
+  expire_after(days(9));
+  EXPECT_EQ(percent(), 99U);
 }
 
 class ExpiredGroupsAfterAnUpgrade : public ExpiredGroups {
