@@ -39,6 +39,7 @@ class TopicWrite {
         keyless_(exchange.context.loop.random() % partitions_.size()) {}
 
   std::size_t partition_count() const { return partitions_.size(); }
+  bool stamps_records() const { return partitions_.front()->topic->options.log_append_time; }
 
   Status add(const NewRecord& record) {
     if (!record.key && partitions_.front()->topic->options.compacted) {
@@ -166,7 +167,8 @@ io::Flow<Status> add_lines(Exchange& exchange, TopicWrite& write) {
     if (number % kLinesPerTurn == 0) co_await io::delay(exchange.context.loop, io::Duration(0));
     const std::string_view line = protocol::take_until(rest, '\n');
     if (line.find_first_not_of(" \t\r") == std::string_view::npos) continue;
-    const Result<NewRecord> record = parse_record(line, keeps_times, repartitions ? write.partition_count() : 0);
+    const Result<NewRecord> record =
+        parse_record(line, keeps_times && !write.stamps_records(), repartitions ? write.partition_count() : 0);
     const Status added = record ? write.add(*record) : fail(record.error());
     if (!added) co_return fail(added.error().code, fmt::format("line {}: {}", number, added.error().detail));
   }
