@@ -22,7 +22,7 @@ namespace {
 constexpr int kExpiryRoundsPerRetention = 10;
 constexpr auto kMinExpiryPause = std::chrono::seconds(1);
 constexpr auto kMaxExpiryPause = std::chrono::minutes(10);  // Kafka's offsets.retention.check.interval.ms
-/// So many fit into one change, which ChangeWriter does not split.
+/// Few enough for ChangeWriter to keep them in one change.
 constexpr int kMaxExpiredAtOnce = 1'000;
 
 /// The partitions whose offsets age by themselves, and were committed before `before_ms`.

@@ -60,7 +60,8 @@ class PausedGroups(QueueCase):
             member.commit(offsets=[TopicPartition("t", 0, offset)], asynchronous=False)
             member.close()
         self.assertEqual(self.commit(client, "assigns", 0), 0)
-        joining = {"GroupId": "new-protocol", "MemberId": "a", "SubscribedTopicNames": ["t"], "RebalanceTimeoutMs": 1000, "TopicPartitions": []}
+        joining = {"GroupId": "new-protocol", "MemberId": "a", "SubscribedTopicNames": ["t"], "RebalanceTimeoutMs": 1000,
+                   "TopicPartitions": []}
         self.assertEqual(self.commit(client, "new-protocol", 1), 0)
         for epoch in 0, -1:
             self.assertEqual(client.ask("ConsumerGroupHeartbeat", 1, joining | {"MemberEpoch": epoch})["ErrorCode"], 0)

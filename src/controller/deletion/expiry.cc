@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/limits.h"
 #include "base/log.h"
 #include "base/text_encoding.h"
 #include "controller/deletion/expired_groups.h"
