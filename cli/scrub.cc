@@ -78,10 +78,9 @@ std::string await_bucket_scrub(const BegunScrub& begun, bool& clean) {
     if (!reply) return "it is unknown how far the scrub has come: " + reply.error().text;
     const auto now = nlohmann::json::parse(*reply, nullptr, false);
     if (value_at(now, "/backup/scrub/running") != true) {
-      const std::uint64_t damaged = number_at(now, "/backup/scrub/damaged_uploads");
-      clean = damaged == 0;
-      return clean ? "finished; no damage"
-                   : fmt::format("finished; damaged uploads: {}; `status` names those that are not repaired", damaged);
+      const char* const found = "/backup/scrub/damaged_uploads";
+      clean = number_at(now, found) == number_at(begun.before, found);
+      return clean ? "finished; no damage" : "finished; it has found damage, and `status` names what is not repaired";
     }
     const nlohmann::json error = value_at(now, "/backup/error");
     const bool has_leader = value_at(now, "/leader_id").is_number();

@@ -40,10 +40,9 @@ class Accidents(DirectoryCase):
         self.await_error(node, f"such as --bucket {self.bucket}/2")
         (new := self.bucket / "2").mkdir()
         self.again(node, "--bucket", new, *OFTEN)
-        self.await_checkpoint(node)
         self.await_error(node, "topic clicks segment 0: neither a node nor the bucket")
         missing = self.try_cli(node, "bucket", "checkpoint").stderr
-        start = re.search(r"topic clicks partition 0 before offset (\d+)", missing)[1]
+        start = re.search(r"topic clicks partition 0 from offset 0 and before offset (\d+)", missing)[1]
         self.cli(node, "topic", "trim", "clicks", start)
         self.cli(node, "bucket", "checkpoint")
         self.cli(node, "status", "--wait", "60")

@@ -77,7 +77,7 @@ class DamageTest(DirectoryCase):
         flip(path)
         found = self.try_cli(nodes[2], "scrub", "--wait")
         self.assertEqual(found.returncode, 1)
-        self.assertIn("bucket: finished; damaged uploads: 1", found.stdout)
+        self.assertIn("bucket: finished; it has found damage", found.stdout)
         self.assertEqual(path.read_bytes(), whole)
         self.assertIn("bucket: finished; no damage", self.cli(nodes[2], "scrub", "--wait"))
         flip(path)

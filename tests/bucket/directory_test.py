@@ -259,8 +259,8 @@ class DirectoryTest(DirectoryCase):
     def test_old_segments_leave_the_node_and_survive_a_change_of_the_bucket(self):
         node = self.start()
         self.assertNotIn("backup", node.metrics())
-        self.cli(node, "topic", "create", "t", "segment_entries=1")
-        self.cli(node, "topic", "create", "stays", "segment_entries=1", "remote.storage.enable=false")
+        self.cli(node, "topic", "create", "t", "segment_entries=1", "local.retention.ms=86400000")
+        self.cli(node, "topic", "create", "stays", "segment_entries=1")
         self.cli(node, "import", stdin=json.dumps({"topic": "t", "value": "0", "timestamp_ms": 1000}))
         put(node, "t", range(1, 80))
         put(node, "stays", range(70))

@@ -76,7 +76,8 @@ class ForkTest(DirectoryCase):
         timeline = self.backup(node)["timeline"]
         self.lose(node)
         (self.bucket / "timelines" / timeline).rename(self.bucket / "timelines" / "00000000000000aa")  # one lacks a marker, one checkpoints
-        self.again(node, "--bucket", self.bucket, *SHORT)
+        self.assertIn(f"has the backup of a cluster, in timeline {timeline}", self.refusal("--bucket", self.bucket))
+        self.again(node, "--bucket", self.bucket, *SHORT, "--start-empty")
         notice, = slowly(lambda: self.backup(node).get("notices"), "the notice")
         self.assertIn(f"backup of another cluster, in timeline {timeline}", notice)
         self.assertIn(notice, " ".join(self.cli(node, "status", "--wait", "60").split()))
@@ -117,7 +118,7 @@ class ForkTest(DirectoryCase):
         self.lose(node)
         next(self.bucket.glob("*/data/*/0/*.1")).unlink()
         self.again(node, "--restore-from", self.bucket)
-        self.await_error(node, "an object is missing or damaged, and `walrus-cli bucket check` names it")
+        slowly(lambda: "no node has their records" in self.try_cli(node, "status").stdout, "the finding")
 
     def test_a_request_for_a_checkpoint_fails_while_evicted_records_are_gone(self):
         node = self.start("--bucket", self.bucket)
@@ -126,7 +127,7 @@ class ForkTest(DirectoryCase):
         next(self.bucket.glob("*/data/*/0/*.1")).unlink()
         failed = self.try_cli(node, "bucket", "checkpoint")
         self.assertEqual((failed.returncode, failed.stdout), (1, ""))
-        self.assertIn("topic t partition 0 before offset 1.", failed.stderr)
+        self.assertIn("topic t partition 0 from offset 0 and before offset 1.", failed.stderr)
         Client([node]).ask("TRIM t 1")
         self.cli(node, "bucket", "checkpoint")
 
@@ -228,12 +229,12 @@ class ForkTest(DirectoryCase):
         self.expect_failed_restore("--resotre-from", self.bucket, WALRUS_DATA_DIR=f'"{self.folder}"\r')
         self.expect_failed_restore("--datadir", self.folder, "\N{EM DASH}restore-from", self.bucket)
         for name in "WALRUS_RESTORE_FROM", "WALRUS_RESTORE_FORM":
-            self.assertIn(f"and unset {name}", self.expect_failed_restore("--data-dir", self.folder, **{name: self.bucket}))
+            self.assertIn(f"{name}: no such variable; a restore takes flags", self.expect_failed_restore("--data-dir", self.folder, **{name: self.bucket}))
         self.expect_failed_restore("--data-dir", self.folder, "restore", self.bucket)
         self.expect_failed_restore("--data-dir", self.folder, "--restore-from", self.bucket, "--force-new-cluster")
         for name in "WALRUS_AT", "WALRUS_TIMELINE", "WALRUS_DRILL":
             said = self.expect_failed_restore("--data-dir", self.folder, "--restore-from", self.bucket, **{name: "1"})
-            self.assertIn(f"{name} has no effect", said)
+            self.assertIn(f"{name}: no such variable; a restore takes flags", said)
 
     def test_a_restore_names_what_a_failed_start_has_left(self):
         self.refusal("--tls-cert", self.folder / "missing")

@@ -58,7 +58,7 @@ class QuietProducersTest(DirectoryCase):
                 self.assertEqual(self.kafka(node).produce(topic + round_, numbered(0)), (0, 0))
             self.lose(node)
             self.assertIn("can be restored", self.cli(node, "bucket", "check", self.bucket))
-            self.again(node, "--restore-from", self.bucket, *OFTEN)
+            self.again(node, "--restore-from", self.bucket, "--restore-again", *OFTEN)
             self.assertEqual([self.kafka(node).produce(topic, numbered(0)) for topic in ("sealed", "open")], [(0, 0)] * 2)
 
     def test_a_quiet_partition_adds_it_to_an_upload_of_an_earlier_level(self):

@@ -107,7 +107,7 @@ class S3Test(BucketCase):
         self.addCleanup(answer.set)
         (token := self.folder / "token").write_text("proof")
         self.environment(AWS_ROLE_ARN="role", AWS_WEB_IDENTITY_TOKEN_FILE=str(token))
-        node = self.start("--bucket", "s3://backup", *OFTEN, *self.s3_flags(server, f"web-identity:{issuer.url}"))
+        node = self.start("--bucket", "s3://backup", *OFTEN, "--start-empty", *self.s3_flags(server, f"web-identity:{issuer.url}"))
         slowly(lambda: len(asked) > 1, "a refusal has the keys renewed")
         server.respond = store
         self.cli(node, "bucket", "checkpoint")

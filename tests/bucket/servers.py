@@ -106,7 +106,7 @@ class MemoryS3:
         keys, rest = keys[:self.page_keys], keys[self.page_keys:]
         more = f"true</IsTruncated><NextContinuationToken>{keys[-1]}</NextContinuationToken>" if rest else "false</IsTruncated>"
         listed = "".join(f"<CommonPrefixes><Prefix>{key}</Prefix></CommonPrefixes>" if key.endswith("/") else
-                         f"<Contents><Key>{key}</Key></Contents>" for key in keys)
+                         f"<Contents><Key>{key}</Key><Size>{len(self.objects.get(key, b''))}</Size></Contents>" for key in keys)
         return f"<ListBucketResult><IsTruncated>{more}{listed}</ListBucketResult>"
 
 

@@ -109,7 +109,7 @@ class Slips(DirectoryCase):
 
     def test_a_deletion_waits_for_a_bucket_that_was_never_there(self):
         self.stop(self.server)
-        node = self.start("--bucket", (bucket := self.folder / "later"), number=2)
+        node = self.start("--bucket", (bucket := self.folder / "later"), "--start-empty", number=2)
         self.await_error(node, "create or mount it")
         self.cli(node, "produce", "t", stdin="1\n")
         client = self.enterContext(subprocess.Popen([WALRUS_CLI, "--addr", f"127.0.0.1:{node.port}", "topic", "delete", "t", "--yes"]))

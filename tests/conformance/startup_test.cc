@@ -70,21 +70,18 @@ TEST_F(Startup, StateAndMetricsAreBareJsonWhenToldSoAndNothingElseIs) {
   node.stop();
 }
 
-TEST_F(Startup, AMisspeltVariableIsToldOfInTheLogAndThoseOfOthersAreNot) {
+TEST_F(Startup, AnUnknownVariableStopsTheStartAndThoseOfOtherProgramsDoNot) {
+  std::map<std::string, std::string> variables = {
+      {"RUST_LOG", "debug"}, {"WALRUS_TEST_KEEP", "1"}, {"WALRUS_ADDR", "a"}};
   Node node = make_node();
-  node.options().environment = {{"WALRUS_MAX_SEGMENT_BYTES", "10000000"},
-                                {"WALRUS_RETENTION_GENERATIONS", "0"},
-                                {"WALRUS_RPC_TIMEOUT_MS", "4000"},
-                                {"RUST_LOG", "debug"},
-                                {"WALRUS_TEST_KEEP", "1"},
-                                {"WALRUS_MONITOR_CHEK_MS", "1000"}};
-  node.options().flags = {"--log-file", folder_ / "walrus.log"};
+  node.options().environment = variables;
   node.start_and_wait();
   node.stop();
-  const std::string log = read_file(folder_ / "walrus.log");
-  EXPECT_THAT(log, HasSubstr("WALRUS_MONITOR_CHEK_MS has no effect; did you mean WALRUS_MONITOR_CHECK_MS?"));
-  const std::size_t first = log.find("has no effect");
-  EXPECT_EQ(log.find("has no effect", first + 1), std::string::npos) << log;
+  variables["WALRUS_MONITOR_CHEK_MS"] = "1000";
+  const auto refused = run({walrusd_path(), "--check-config"}, {}, variables);
+  EXPECT_EQ(refused.ended.code, 2);
+  EXPECT_EQ(refused.errors,
+            "walrusd: WALRUS_MONITOR_CHEK_MS: no such variable; did you mean WALRUS_MONITOR_CHECK_MS?\n");
 }
 
 TEST_F(Startup, TheLogFileIsOpenedAgainAtAHangup) {

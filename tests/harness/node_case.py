@@ -64,6 +64,9 @@ class NodeCase(unittest.TestCase):
         self.assertIn(words, self.log(node))
 
     def start(self, *flags, number=1, first=None):
+        if first and self.login and not {"--tls-ca", "--join-token-file"} & set(flags):
+            (self.folder / "join-token").write_text(self.cli(first, "node", "token"))
+            flags = (*flags, "--join-token-file", self.folder / "join-token")
         node = self.launch(self.node(number), *flags, first=first)
         self.await_log(node, "Kafka clients can connect")
         return node

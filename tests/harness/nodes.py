@@ -2,6 +2,7 @@
 
 import functools
 import json
+import os
 import pathlib
 import socket
 import struct
@@ -27,7 +28,10 @@ class Node:
         checks = [] if "--monitor-check-ms" in flags else ["--monitor-check-ms", "500"]
         command = servers.walrusd_command(program, self.folder, self.port, self.raft_port, "--node-id", str(self.number),
                                           *checks, *shards, *join, *flags)
-        self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], stderr=errors)
+        # The clusters of one test share its folder. Released versions would refuse the flag.
+        shares_folder = first is self and any(path.name != f"node_{self.number}" for path in pathlib.Path(self.folder).glob("node_*"))
+        variables = {"WALRUS_START_EMPTY": "true"} if shares_folder and "--join" not in flags else {}
+        self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], stderr=errors, env=os.environ | variables)
 
     def metrics(self):
         reply = Client([self]).once("METRICS")

@@ -120,7 +120,7 @@ TEST_F(SecuredNode, DoesNotStartWithTheCaOfNodesAmongThoseOfClients) {
 }
 
 TEST(SecuredCluster, StaysClosedWhileARestartedNodeWaitsForTheOthers) {
-  Cluster cluster(2, {{"WALRUS_ADMIN_USER", "root:right"}});
+  Cluster cluster(2, {{"WALRUS_ADMIN_USER", "root:right"}, {"WALRUS_JOIN_TOKEN", "a-token-of-the-test"}});
   Node& node = cluster.node(1);
   const auto cli = [&](const char* password, const std::vector<std::string>& arguments) {
     std::vector<std::string> command = {

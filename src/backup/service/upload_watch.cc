@@ -98,7 +98,8 @@ io::Flow<> UploadWatch::keep_rechecking() {
 
 bool UploadWatch::scrubs(const metadata::View& view) const {
   const metadata::BackupState& state = view.backup().state;
-  return scrub_requests_ > 0 || is_scrub_requested(state) || state.scrub().running();
+  return scrub_requests_ > 0 || view.version() < scrub_requested_at_ || is_scrub_requested(state) ||
+         state.scrub().running();
 }
 
 io::Flow<> UploadWatch::keep_scrubbing() {
@@ -108,7 +109,11 @@ io::Flow<> UploadWatch::keep_scrubbing() {
       metadata::ChangeBackup change;
       change.set_request_scrub(true);
       const bool is_known = context_.metadata.view()->has(metadata::Feature::kCheckedUploads);
-      if (!is_known || co_await context_.propose(change)) scrub_requests_ -= requests;
+      const Result<metadata::Version> requested = is_known ? co_await context_.propose(change) : 0;
+      if (requested) {
+        scrub_requested_at_ = *requested;
+        scrub_requests_ -= requests;
+      }
     }
     const metadata::ViewPtr view = context_.metadata.view();
     const metadata::BackupState& state = view->backup().state;
@@ -117,11 +122,11 @@ io::Flow<> UploadWatch::keep_scrubbing() {
     const bool is_due = interval > io::Duration(0) && !round.running() &&
                         std::chrono::milliseconds(state.passed_ms() - round.passed_ms()) >= interval;
     if (is_due || is_scrub_requested(state)) {
-      round.Clear();
+      round.clear_after();
+      round.clear_offset();
       round.set_began(view->version());
       round.set_passed_ms(state.passed_ms());
       round.set_running(true);
-      round.set_finished_ms(state.scrub().finished_ms());
     }
     const Status outcome = round.running() && is_lowest_node(*view) ? co_await scrub(round) : Status();
     report_(kScrubWork, outcome);
@@ -146,7 +151,7 @@ io::Flow<Status> UploadWatch::scrub(metadata::BucketScrub round) {
   metadata::ChangeBackup change;
   *change.mutable_scrub() = round;
   WALRUS_CO_TRY(co_await context_.propose(change));
-  if (!round.running()) log::debug("bucket: the scrub has finished, and found {} damaged uploads", round.damaged());
+  if (!round.running()) log::debug("bucket: the scrub has finished");
   co_return goes_on ? Status() : fail(goes_on.error());
 }
 

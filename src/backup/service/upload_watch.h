@@ -49,6 +49,7 @@ class UploadWatch {
   std::map<storage::SegmentKey, Offset> failed_reads_;
   io::TimePoint read_back_at_ = {};
   std::atomic<std::uint64_t> scrub_requests_ = 0;  // that the metadata does not have yet
+  std::atomic<metadata::Version> scrub_requested_at_ = 0;
   io::RunningFlow reading_back_;
   io::RunningFlow checking_failures_;
   io::RunningFlow rechecking_;

@@ -23,6 +23,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto name = backup::DataName::parse(bytes)) WALRUS_ASSERT(bytes.starts_with(name->folder()));
   if (const auto name = backup::CheckpointName::parse(bytes)) WALRUS_ASSERT(name->key() == bytes);
   if (const auto name = backup::ClaimName::parse(bytes)) WALRUS_ASSERT(bytes.starts_with(name->key()));
+  if (const auto note = backup::DamageNote::parse(bytes)) WALRUS_ASSERT(note->key() == bytes);
   const backup::Catalog catalog{{1, backup::parse_marker(bytes)}};
   WALRUS_ASSERT(!backup::includes(catalog, 1, {.timeline = 2, .version = 1}) || catalog.at(1).shared > 0U);
   if (const auto record = cli::parse_exported_line(bytes)) WALRUS_ASSERT(record->value.value_or("").size() < size);

@@ -43,15 +43,18 @@ TEST(Signer, GivesTheSignaturesOfAmazonsExamples) {
 
 TEST(Listing, HasTheFoldersOfAShallowRequestButNoEmptyFolderObjects) {
   const std::string page =
-      "<ListBucketResult><IsTruncated>false</IsTruncated><Prefix>p/</Prefix><Contents><Key>p/</Key></Contents>"
-      "<Contents><Key>p/a</Key></Contents><CommonPrefixes><Prefix>p/b/</Prefix></CommonPrefixes></ListBucketResult>";
+      "<ListBucketResult><IsTruncated>false</IsTruncated><Prefix>p/</Prefix><Contents><Key>p/</Key><Size>0</Size></"
+      "Contents>"
+      "<Contents><Key>p/a</Key><Size>12</Size></Contents>"
+      "<CommonPrefixes><Prefix>p/b/</Prefix></CommonPrefixes></ListBucketResult>";
   EXPECT_THAT(parse_listing(page, "p/").value().keys, ElementsAre("a", "b/"));
+  EXPECT_EQ(parse_listing(page, "p/").value().sizes.at("a"), 12U);
 }
 
 TEST(Listing, EndsOnlyWhereACompletePageSaysSo) {
   const std::string page =
       "<?xml version='1.0'?><ListBucketResult xmlns='a/b'><IsTruncated>false</IsTruncated><Marker/>"
-      "<Contents><Key>p/a&amp;&#39;b</Key></Contents></ListBucketResult>";
+      "<Contents><Key>p/a&amp;&#39;b</Key><Size>1</Size></Contents></ListBucketResult>";
   EXPECT_THAT(parse_listing(page, "p/").value().keys, ElementsAre("a&'b"));
   for (std::size_t size = 0; size < page.size(); ++size) {
     EXPECT_FALSE(parse_listing(page.substr(0, size), "p/")) << size;
