@@ -6,7 +6,7 @@
 #include <ranges>
 #include <utility>
 
-#include "metadata/state/access/cluster_secret.h"
+#include "admin/cluster_secret.h"
 #include "metadata/state/feature_level.h"
 #include "metadata/state/nodes/placement.h"
 #include "metadata/state/uuid_bytes.h"
@@ -228,7 +228,7 @@ io::Flow<Status> remove_node(Call call, NodeId node, bool lose_data) {
 
 io::Flow<Result<std::string>> join_token(Call call) {
   WALRUS_CO_ASSIGN(const metadata::ViewPtr view, co_await current_view(call, access::Action::kAlterCluster));
-  Result<std::string> token = metadata::cluster_secret_of(*view);
+  Result<std::string> token = cluster_secret_of(*view);
   if (token->empty()) {
     token = fail(ErrorCode::kUnavailable, "the cluster gets its secret when its metadata level has reached 16");
   }

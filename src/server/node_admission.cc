@@ -7,12 +7,12 @@
 #include <string_view>
 #include <utility>
 
+#include "admin/cluster_secret.h"
 #include "base/checksummed_text.h"
 #include "base/log.h"
 #include "base/state_files.h"
 #include "base/text_file.h"
 #include "metadata/await_proposal.h"
-#include "metadata/state/access/cluster_secret.h"
 #include "protocol/words.h"
 #include "security/scram.h"
 
@@ -64,7 +64,7 @@ void NodeAdmission::start(io::Loop& loop, io::Disk& disk, metadata::MetadataClie
     has_users_ = protocol::take_until(text, '\n') == kProofRequired;
   }
   if (stored != nullptr) {
-    expected_ = metadata::cluster_secret_of(*stored);
+    expected_ = admin::cluster_secret_of(*stored);
     has_users_ = has_users_ || stored->access();
     note_members(*stored);
   }
@@ -94,7 +94,7 @@ void NodeAdmission::note_members(const metadata::View& view) {
 void NodeAdmission::on_view(const metadata::View& view) {
   note_members(view);
   has_users_ = has_users_ || view.access();
-  if (std::string expected = metadata::cluster_secret_of(view); !expected.empty()) expected_ = std::move(expected);
+  if (std::string expected = admin::cluster_secret_of(view); !expected.empty()) expected_ = std::move(expected);
   if (!view.cluster_secret().empty()) secret_ = view.cluster_secret();
   publish();
   save();
@@ -133,7 +133,7 @@ io::Flow<> NodeAdmission::keep_up(io::Loop& loop, metadata::MetadataClient& meta
     const metadata::ViewPtr view = metadata.view();
     if (view->has(metadata::Feature::kClusterSecret) && view->cluster_secret().empty()) {
       metadata::Command command;
-      command.set_set_cluster_secret(expected_.empty() ? metadata::secret_from_seed(security::random_bytes(32))
+      command.set_set_cluster_secret(expected_.empty() ? admin::secret_from_seed(security::random_bytes(32))
                                                        : expected_);
       (void)co_await metadata::await_proposal(metadata, std::move(command));
     }
