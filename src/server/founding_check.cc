@@ -22,6 +22,10 @@ constexpr auto kBucketStartTime = std::chrono::seconds(30);
 
 Status look_for_other_node(const Config& config) {
   constexpr std::string_view kNodePrefix = "node_";
+  if (was_in_a_cluster(config.data_dir)) {
+    return fail(ErrorCode::kIdentityRefused,
+                fmt::format("{} is the directory of a node. --data-dir names the one above it", config.data_dir));
+  }
   std::error_code error;
   for (std::filesystem::directory_iterator at(config.data_dir, error), end; !error && at != end; at.increment(error)) {
     const std::string name = at->path().filename();

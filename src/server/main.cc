@@ -1,6 +1,7 @@
 // walrusd: one node of a cluster. Reads its settings, opens the node, serves until SIGINT or SIGTERM.
 #include <google/protobuf/stubs/logging.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 
 #include <csignal>
 #include <cstdio>
@@ -132,6 +133,7 @@ const char* malloc_conf = "cache_oblivious:false,tcache_nslots_large:200";
 int main(int argc, char** argv) {
   using namespace walrus;
   open_closed_streams();
+  ::umask(::umask(0) | S_IRWXO);  // for the logs, too
   explain_refused_threads();
   server::keep_early_signals();
   std::signal(SIGPIPE, SIG_IGN);

@@ -121,6 +121,38 @@ class DamageTest(DirectoryCase):
             self.assertEqual(self.states(node)[-1], "complete")
         self.assertEqual(Client([node]).values("t", 20), list(range(20, 35)))
 
+    def test_a_deletion_repairs_the_objects_from_which_it_can_be_undone(self):
+        node = self.start("--bucket", self.bucket)
+        self.fill(node, "t")
+        self.objects(0)[0].unlink()
+        self.objects(1, ".0")[0].unlink()
+        self.cli(node, "topic", "delete", "t", "--yes")
+        self.cli(node, "topic", "restore", "t")
+        self.assertEqual(Client([node]).values("t"), list(range(35)))
+
+    def test_the_lost_index_of_an_evicted_segment_is_made_again(self):
+        node = self.start("--bucket", self.bucket)
+        self.cli(node, "topic", "create", "t", "segment_entries=30", "local.retention.ms=0")
+        for first in range(0, 35, 5):  # so that the segment has objects of several uploads
+            put(node, "t", range(first, first + 5), 300_000)
+            self.cli(node, "bucket", "checkpoint")
+        slowly(lambda: self.places(node, "t") == 1, "the eviction")
+        for path in self.objects(0, ".0"):
+            path.unlink()
+        self.cli(node, "bucket", "checkpoint")
+        self.assertEqual(Client([node]).values("t"), list(range(35)))
+        slowly(lambda: self.cli(node, "bucket", "checkpoint") and self.states(node)[-1] == "complete", "a checkpoint with the new index")
+        self.cli(node, "bucket", "check", "--newest")
+        self.expect_restore(node, ["t"])
+
+    def test_the_scrub_replaces_a_damaged_checkpoint(self):
+        node = self.start("--bucket", self.bucket)
+        self.fill(node, "t")
+        flip(last := max(self.bucket.glob("*/checkpoints/*")))
+        self.assertIn("bucket: finished; it has found damage", self.try_cli(node, "scrub", "--wait").stdout)
+        slowly(lambda: max(self.bucket.glob("*/checkpoints/*[0-9]")) != last, "another checkpoint")
+        self.expect_restore(node, ["t"])
+
     def test_an_unmounted_bucket_is_no_damage(self):
         node = self.start("--bucket", self.bucket, *OFTEN, "--scrub-interval-s", "1")
         self.fill(node, "t", "local.retention.ms=0")

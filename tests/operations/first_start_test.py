@@ -9,8 +9,8 @@ from nodes import until
 
 
 class FirstStartTest(NodeCase):
-    def refusal(self, code, *flags, **variables):
-        done = subprocess.run([WALRUSD, "--data-dir", self.folder, "--client-port", "0", "--raft-port", "0", *flags],
+    def refusal(self, code, *flags, folder=None, **variables):
+        done = subprocess.run([WALRUSD, "--data-dir", folder or self.folder, "--client-port", "0", "--raft-port", "0", *flags],
                               text=True, capture_output=True, timeout=90, env={**os.environ, **variables})
         self.assertEqual(done.returncode, code, done.stderr)
         return done.stderr
@@ -43,6 +43,7 @@ class FirstStartTest(NodeCase):
         self.stop(self.start())
         self.assertIn("give --node-id 1", self.refusal(4, "--node-id", "2"))
         self.assertFalse((self.folder / "node_2").exists())
+        self.assertIn("is the directory of a node", self.refusal(4, folder=self.folder / "node_1"))
         self.start("--start-empty", number=2)
 
     def test_no_cluster_begins_beside_its_backup_or_an_unreadable_bucket(self):

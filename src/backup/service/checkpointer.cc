@@ -13,6 +13,7 @@
 #include "backup/format/catalog.h"
 #include "backup/service/checkpoint_plan.h"
 #include "backup/service/claim.h"
+#include "backup/service/missing_uploads.h"
 #include "base/log.h"
 #include "metadata/state/backup/saved_deletions.h"
 #include "metadata/state/cluster_state.h"
@@ -24,6 +25,8 @@ namespace {
 constexpr auto kProgressPoll = std::chrono::milliseconds(100);
 constexpr auto kCutTimeout = std::chrono::seconds(5);
 constexpr auto kMinUploadTimeout = std::chrono::seconds(60);
+/// A trim waits for its checkpoint, so the listing of a large bucket is cut short.
+constexpr auto kListingTime = std::chrono::seconds(3);
 constexpr int kPollPauseFactor = 10;
 /// Until the timeline has had this many claims, each checkpoint first looks for checkpoints written by a copy of this
 /// cluster from before the upgrade. Later only the sweep looks for them.
@@ -115,6 +118,11 @@ SavedDeletions deletions_saved_by(const metadata::StoredCheckpoint& checkpoint, 
 io::Flow<Status> complete_checkpoint(const Context& context, metadata::Version version, std::int64_t began_ms) {
   auto checkpoint = std::make_shared<metadata::StoredCheckpoint>();
   checkpoint->set_began_ms(began_ms);
+  // Deletions and trims request a checkpoint, and then remove the replicas from which an object could be repaired.
+  const metadata::ViewPtr view = context.metadata.view();
+  if (view->backup().state.last_requested() > view->backup().state.last_complete()) {
+    (void)co_await expect_all_uploads(context, context.loop.now() + kListingTime);
+  }
   WALRUS_CO_ASSIGN(const CheckpointProgress progress, co_await await_uploads(context, version, checkpoint));
   if (!progress.torn.empty()) WALRUS_CO_TRY(co_await mend_torn(context, checkpoint, progress.torn));
   metadata::BackupState& state = *checkpoint->mutable_state()->mutable_backup();

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "backup/format/damage_notes.h"
@@ -18,18 +19,20 @@ namespace {
 
 constexpr std::size_t kMaxNamedPartitions = 5;
 
-io::Flow<Status> remove_damage_notes(const Context& context, const metadata::Upload& upload,
-                                     std::optional<std::vector<DamageNote>>& notes) {
+/// Removes the segment's latest note. An earlier one is about an upload that was given up.
+io::Flow<Status> remove_damage_note(const Context& context, const metadata::Upload& upload,
+                                    std::optional<std::vector<DamageNote>>& notes) {
   const metadata::ViewPtr view = context.metadata.view();
   if (!may_write_objects(context, *view)) co_return Status();
   if (!notes) {
     WALRUS_CO_ASSIGN(notes, co_await list_damage_notes(context.bucket, view->backup().state.timeline()));
   }
   std::vector<std::string> keys;
+  std::uint64_t latest = 0;
   for (const DamageNote& note : *notes) {
-    if (note.partition == upload.partition() && note.segment == upload.segment() && note.last == upload.version()) {
-      keys.push_back(note.key());
-    }
+    if (note.partition != upload.partition() || note.segment != upload.segment() || note.last < latest) continue;
+    if (std::exchange(latest, note.last) < note.last) keys.clear();
+    keys.push_back(note.key());
   }
   co_return co_await context.bucket.remove(std::move(keys));
 }
@@ -45,9 +48,9 @@ io::Flow<Result<Offset>> first_lost_offset(const Context& context, const metadat
     if (segment->remote()) {
       WALRUS_CO_ASSIGN(const auto damage, co_await find_damage(context, *segment, from, segment->end));
       if (damage && damage->from < damage->to) co_return std::max(from, damage->from);
-      if (!damage && partition.start() <= Offset(lost.from())) {
-        WALRUS_CO_TRY(co_await remove_damage_notes(context, *segment->upload, notes));
-      }
+    }
+    if (segment->upload && partition.start() <= std::max(segment->base, Offset(lost.from()))) {
+      WALRUS_CO_TRY(co_await remove_damage_note(context, *segment->upload, notes));
     }
     from = segment->end;
   }

@@ -9,6 +9,7 @@
 #include "backup/format/upload_index.h"
 #include "backup/service/lost_uploads.h"
 #include "backup/service/upload_repair.h"
+#include "metadata/state/backup/lost_records.h"
 
 namespace walrus::backup {
 namespace {
@@ -80,6 +81,12 @@ io::Flow<Status> UnseenUploads::judge(const Context& context) const {
   std::map<PartitionId, metadata::LostRecords> lost;
   Status outcome;
   for (const auto& [place, wanted] : unseen_) {
+    const metadata::LostRecords* const known = lost_records_of(*view_, *view_->find_partition(wanted.partition));
+    if (known != nullptr && Offset(known->from()) <= wanted.segment->base &&
+        wanted.segment->end <= Offset(known->to()) && wanted.segment->remote()) {
+      lost.try_emplace(wanted.partition, *known);
+      continue;
+    }
     const auto verdict = co_await check_upload(context, wanted.partition, *wanted.segment);
     if (!verdict && verdict.error().code != ErrorCode::kConflict) co_return fail(verdict.error());
     if (verdict && verdict->is_whole()) continue;

@@ -18,6 +18,24 @@ constexpr auto kPutPause = std::chrono::milliseconds(500);
 
 }  // namespace
 
+void add_to_blocks(std::vector<Block>& blocks, const DataName& object, std::size_t position,
+                   const storage::BatchHeader& header, std::string_view batch) {
+  if (position == 0 || blocks.back().size >= kBlockBytes) {
+    blocks.push_back({.hash = blocks.empty() ? 0 : blocks.back().hash,
+                      .version = object.version,
+                      .nonce = object.nonce,
+                      .number = static_cast<std::uint32_t>(object.number),
+                      .position = static_cast<std::uint32_t>(position)});
+  }
+  Block& block = blocks.back();
+  block.end = header.end_offset();
+  block.latest_ms = std::max(block.latest_ms, header.max_timestamp_ms);
+  block.hash = storage::extend_hash(block.hash, header);
+  block.size += header.size;
+  block.crc = crc32c(batch, block.crc);
+  block.last_batch_crc = header.crc;
+}
+
 SegmentUpload::SegmentUpload(const Context& context, io::RateLimit& limit, PartitionId partition,
                              metadata::SegmentInfo segment, Offset end, Read read, SharedBytes index)
     : context_(context),
@@ -151,23 +169,10 @@ Status SegmentUpload::add(std::string_view batch) {
   if (header.base_offset != next() || header.end_offset() > end_) {
     return fail(ErrorCode::kCorrupt, "a batch does not follow the previous one");
   }
-  if (object_.empty() || blocks_.back().size >= kBlockBytes) {
-    if (!blocks_.empty() && blocks_.back().size >= kBlockBytes) {
-      object_.reserve(kObjectBytes + kBlockBytes);
-    }
-    blocks_.push_back({.hash = blocks_.empty() ? 0 : blocks_.back().hash,
-                       .version = upload_.version(),
-                       .nonce = upload_.nonce(),
-                       .number = object_number_,
-                       .position = static_cast<std::uint32_t>(object_.size())});
-  }
-  Block& block = blocks_.back();
-  block.end = header.end_offset();
-  block.latest_ms = std::max(block.latest_ms, header.max_timestamp_ms);
-  block.hash = storage::extend_hash(block.hash, header);
-  block.size += header.size;
-  block.crc = crc32c(batch, block.crc);
-  block.last_batch_crc = header.crc;
+  if (!blocks_.empty() && blocks_.back().size >= kBlockBytes) object_.reserve(kObjectBytes + kBlockBytes);
+  DataName name = DataName::index_of(upload_);
+  name.number = object_number_;
+  add_to_blocks(blocks_, name, object_.size(), header, batch);
   object_.append(batch);
   return {};
 }

@@ -9,14 +9,20 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "backup/format/upload_index.h"
 #include "backup/service/context.h"
 #include "backup/service/shared_object.h"
 #include "io/rate_limit.h"
+#include "storage/record_batch.h"
 
 namespace walrus::backup {
+
+/// Adds the batch at `position` of an object to the last block, or begins the next one with it.
+void add_to_blocks(std::vector<Block>& blocks, const DataName& object, std::size_t position,
+                   const storage::BatchHeader& header, std::string_view batch);
 
 class SegmentUpload {
  public:

@@ -7,9 +7,11 @@
 #include <string>
 #include <utility>
 
+#include "backup/service/index_rebuild.h"
 #include "backup/service/read_back.h"
 #include "base/code_probe.h"
 #include "base/log.h"
+#include "metadata/state/backup/backup_claims.h"
 #include "metadata/state/backup/lost_records.h"
 #include "storage/record_batch.h"
 
@@ -30,6 +32,11 @@ class UploadRepair {
                        co_await find_damage(context_, segment_, from, segment_.uploaded_end(), limit_));
       if (!damage) co_return verdict_;
       WALRUS_CO_TRY(co_await refresh());
+      if (segment_.remote() && !damage->index && verdict_.kind == Verdict::kIntact) {
+        const Status rebuilt = co_await rewrite_index(*damage);
+        if (rebuilt) continue;
+        if (!is_damage(rebuilt.error()) && rebuilt.error().code != ErrorCode::kRefused) co_return fail(rebuilt.error());
+      }
       if (segment_.remote()) {
         if (damage->from == damage->to) co_return verdict_;  // a leader does without the producer snapshot
         WALRUS_CO_TRY(co_await report_lost(*damage));
@@ -67,10 +74,7 @@ class UploadRepair {
   /// False if the object cannot be written as it was.
   io::Flow<bool> rewrite_object(const UploadDamage& damage) {
     const metadata::Upload& upload = *segment_.upload;
-    if (!damage.index || damage.from == damage.to || !may_write_objects(context_, *view_) ||
-        upload.timeline() != view_->backup().state.timeline()) {
-      co_return false;
-    }
+    if (!damage.index || damage.from == damage.to || !may_rewrite()) co_return false;
     const UploadIndex& index = *damage.index;
     std::size_t i = index.find(damage.from);
     if (index[i].number == 0) co_return false;  // the object has the records of other partitions, too
@@ -90,6 +94,33 @@ class UploadRepair {
     log::warn("bucket: an object of topic {} was missing or damaged, and is written again ({})", name_,
               damage.error.message());
     co_return true;
+  }
+
+  /// The producer snapshot behind the index is lost with it, so the segment also gets an upload that has none.
+  io::Flow<Status> rewrite_index(const UploadDamage& damage) {
+    if (!may_rewrite() || segment_.upload->has_shared()) co_return fail(ErrorCode::kRefused);
+    WALRUS_CO_ASSIGN(const std::string index, co_await rebuild_index(context_.bucket, segment_));
+    WALRUS_CO_TRY(co_await context_.bucket.put(DataName::index_of(*segment_.upload).key(), index));
+    ++context_.counters.damaged_uploads;
+    verdict_.kind = Verdict::kRepaired;
+    log::warn("bucket: an index of topic {} was missing or damaged, and is written again ({})", name_,
+              damage.error.message());
+    if (segment_.upload->producers_bytes() == 0) co_return Status();
+    co_await note(damage);
+    metadata::ChangeBackup change;
+    metadata::Upload& upload = *change.mutable_upload() = *segment_.upload;
+    upload.set_version(view_->version());
+    upload.set_nonce(metadata::unique_random(context_.loop));
+    upload.clear_producers_bytes();
+    upload.clear_producers_crc();
+    if (upload.partition() != partition_.value())
+      co_return Status();  // the objects are those of a restored topic's original
+    if (co_await context_.bucket.put(DataName::index_of(upload).key(), index)) (void)co_await context_.propose(change);
+    co_return Status();
+  }
+
+  bool may_rewrite() const {
+    return may_write_objects(context_, *view_) && segment_.upload->timeline() == view_->backup().state.timeline();
   }
 
   io::Flow<Status> append_records(Offset from, Offset to, std::string& object) {

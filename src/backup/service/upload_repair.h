@@ -2,7 +2,8 @@
 //
 // If a node holds the records, a damaged object is written again under its key, which also repairs the earlier
 // checkpoints. Where that is impossible, as for an index, the upload is given up, and the uploader makes a new one.
-// Records that no node holds are reported as lost. In both of these cases the bucket gets a note of the damage.
+// If no node holds them, only an index can be made again, and other damage is reported as lost records. Damage that
+// stays gets a note in the bucket.
 //
 // Failure: kConflict if the upload has changed meanwhile. Other errors are those of the bucket or of Raft. Loop thread
 // only.

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "backup/format/catalog.h"
 #include "backup/service/lost_uploads.h"
 #include "backup/service/read_back.h"
 #include "backup/service/upload_repair.h"
@@ -14,6 +15,7 @@ namespace walrus::backup {
 namespace {
 
 constexpr auto kWatchPoll = std::chrono::milliseconds(200);
+constexpr int kCheckpointReads = 3;  // one may be garbled on its way
 constexpr std::size_t kMaxFailedReads = 64;
 constexpr auto kFailedReadPause = std::chrono::seconds(1);
 constexpr io::Duration kRecheckPause = std::chrono::seconds(30);
@@ -29,6 +31,23 @@ const metadata::SegmentInfo* find_uploaded(const metadata::View& view, storage::
   const metadata::PartitionPtr partition = view.find_partition(key.partition);
   const metadata::SegmentInfo* const segment = partition ? partition->segments.find(key.segment) : nullptr;
   return segment != nullptr && segment->evictable() ? segment : nullptr;
+}
+
+/// A damaged checkpoint cannot be repaired, so this requests the next one.
+io::Flow<bool> is_last_checkpoint_intact(const Context& context) {
+  const metadata::ViewPtr view = context.metadata.view();
+  const auto names = co_await list_checkpoints(context.bucket, view->backup().state.timeline());
+  if (!names || names->empty() || !may_write_objects(context, *view)) co_return true;
+  Result<metadata::StoredCheckpoint> read;
+  for (int attempts = 0; attempts < kCheckpointReads; ++attempts) {
+    read = co_await read_checkpoint(context.bucket, names->back());
+    if (read || read.error().code != ErrorCode::kCorrupt) co_return true;
+  }
+  log::warn("bucket: the last checkpoint is damaged, so another one is taken ({})", read.error().message());
+  metadata::ChangeBackup change;
+  change.set_request_checkpoint(true);
+  (void)co_await context.propose(change);
+  co_return false;
 }
 
 }  // namespace
@@ -142,6 +161,7 @@ io::Flow<Status> UploadWatch::scrub(metadata::BucketScrub round) {
     const metadata::ViewPtr view = context_.metadata.view();
     const auto later = view->partitions(round.after());
     if (later.begin() == later.end()) {
+      if (!co_await is_last_checkpoint_intact(context_)) round.set_damaged(round.damaged() + 1);
       round.set_running(false);
       round.set_finished_ms(context_.loop.wall_ms());
     } else {
