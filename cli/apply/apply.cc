@@ -192,12 +192,15 @@ ExitStatus run_apply(client::Connection& connection, const ApplyOptions& options
   if (!options.json) print_text(diff + losses);
   if (options.json && (asks || !losses.empty())) print_stderr("{}{}", diff, losses);
   if (asks && !agrees_to(connection, "Apply this")) return report(ExitStatus::kRefused, "nothing was changed");
-  if (!options.dry_run && !options.yes && !asks && !losses.empty()) {
+  const bool lacks_consent = !options.yes && !is_interactive() && !losses.empty();
+  if (lacks_consent && !options.dry_run) {
     return report(ExitStatus::kRefused, "nothing was changed, since this deletes records: say --yes when it is meant");
   }
   if (!options.dry_run) run_steps(connection, *steps, false);
   note_unknown_denied(connection, *file, *steps);
-  return print_outcome(*steps, options);
+  const ExitStatus outcome = print_outcome(*steps, options);
+  if (!lacks_consent) return outcome;
+  return report(ExitStatus::kRefused, "the real run would fail, since this deletes records: say --yes when it is meant");
 }
 
 }  // namespace walrus::cli

@@ -96,6 +96,8 @@ class ApplyTest(NodeCase):
         shorter = {"topics": [{"name": "new"}, {"name": "größe", "config": {"retention.ms": "1ms"}}]}
         for file, *flags in [shorter], [small, "--prune", "topics"], [{"topics": [{"name": "größe", "absent": True}]}]:
             self.assertRegex(self.apply(node, file, *flags, status=1)[1], "(?s)größe: up to 2 of 2 records.*say --yes")
+            self.assertIn("the real run would fail", self.apply(node, file, *flags, "--dry-run", status=1)[1])
+            self.apply(node, file, *flags, "--dry-run", "--yes")
         self.apply(node, {"topics": [{"name": "orders#1", "absent": True}]}, "--yes", status=1)
         self.assertEqual(self.dump(node), before)
         self.assertEqual(self.apply(node, shorter, "--yes")[0], [("done", "topic new"), ("done", "topic größe")])

@@ -147,6 +147,20 @@ bool allowed_by_all(const Access& access, const Access::Client& client, Operatio
   return allowed;
 }
 
+TEST(AccessRights, ApplyADenyThatNamesItsUserWithAType) {
+  Access access;
+  access.acls = all_acls(kAny);
+  access.acls.insert({.resource = Resource::kTopic, .name = "pay", .user = "user:shop", .deny = true});
+  const auto reads = [&](std::string_view user) {
+    return access.allows({.user = user, .address = "10.0.0.1"}, Operation::kRead, Resource::kTopic, "pay");
+  };
+  EXPECT_FALSE(reads("shop"));
+  EXPECT_TRUE(reads("billing"));
+  access.users["user:shop"] = {};
+  EXPECT_TRUE(reads("shop"));
+  EXPECT_FALSE(reads("user:shop"));
+}
+
 TEST(AccessRights, AreFoundByNameAsIfAllWereLookedAt) {
   std::mt19937_64 random(test_seed());
   const auto name = [&] {

@@ -54,10 +54,17 @@ bool applies_to_subject(const Acl& acl, std::string_view subject) {
          (acl.deny && (has_name(subject, acl.user) || same_attributes(acl.user, plain)));
 }
 
+/// A stored DENY for `user:shop` means `shop`, unless a user has that whole name.
+bool applies_to_name(const Access& access, const Acl& acl, std::string_view user) {
+  if (acl.user == kAny || acl.user == user) return true;
+  return acl.deny && std::string_view(acl.user).substr(user_type_length(acl.user)) == user &&
+         !access.users.contains(acl.user);
+}
+
 bool applies_to(const Access& access, const Acl& acl, const Access::Client& client) {
   const bool by_subject = applies_to_subject(acl, client.subject);
   const bool by_group = applies_to_groups(acl, client);
-  if (acl.user != kAny && acl.user != client.user && !by_subject && !by_group) return false;
+  if (!applies_to_name(access, acl, client.user) && !by_subject && !by_group) return false;
   // A CA does not know the cluster's users, so no certificate gets the rights of one who has a password.
   if (!acl.deny && !client.subject.empty() && access.users.contains(acl.user)) return false;
   if (acl.host == kAny || acl.host == client.address) return true;
