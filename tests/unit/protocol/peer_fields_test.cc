@@ -11,6 +11,7 @@ namespace {
 TEST(PeerFields, KeepTheirBytes) {
   const auto golden = test::golden_field_lines("protocol/peer");
   auto now = test::field_lines(*peer::Hello::descriptor()->file());
+  std::ranges::copy(test::field_lines(*peer::Raft::descriptor()->file()), std::back_inserter(now));
   std::ranges::copy(test::field_lines(*peer::Heartbeat::descriptor()->file()), std::back_inserter(now));
   std::ranges::copy(test::field_lines(*peer::Replicate::descriptor()->file()), std::back_inserter(now));
   std::ranges::copy(test::field_lines(*peer::Token::descriptor()->file()), std::back_inserter(now));
