@@ -130,7 +130,7 @@ class WithPrometheus(NodeCase):
 
     def test_a_backup_never_begins_and_a_group_stalls_and_the_board_has_data(self):
         bucket = self.folder / "bucket"
-        nodes = self.watched_cluster("--bucket", bucket, "--backup-interval-s", "1")
+        nodes = self.watched_cluster("--bucket", bucket, "--backup-interval-s", "1", "--start-empty")
         self.await_alert("BackupLate", severity="critical")
         self.await_alert("BackupFailing")
         bucket.mkdir()
