@@ -200,7 +200,8 @@ ExitStatus run_apply(client::Connection& connection, const ApplyOptions& options
   note_unknown_denied(connection, *file, *steps);
   const ExitStatus outcome = print_outcome(*steps, options);
   if (!lacks_consent) return outcome;
-  return report(ExitStatus::kRefused, "the real run would fail, since this deletes records: say --yes when it is meant");
+  return report(ExitStatus::kRefused,
+                "the real run would fail, since this deletes records: say --yes when it is meant");
 }
 
 }  // namespace walrus::cli

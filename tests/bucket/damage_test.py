@@ -96,7 +96,7 @@ class DamageTest(DirectoryCase):
         states = self.states(node)
         self.assertEqual(states[:before] + states[-1:], ["complete"] * (before + 1))
         self.assertEqual(states.count("damaged"), json.loads(self.try_cli(node, "bucket", "check", "--json").stdout)["faulty_checkpoints"])
-        self.assertGreaterEqual(states.count("damaged"), 5)
+        self.assertEqual(states[before:before + 4], ["damaged"] * 4)
         self.cli(node, "status")
         self.expect_restore(node, ["t"])
 
@@ -132,15 +132,15 @@ class DamageTest(DirectoryCase):
 
     def test_the_lost_index_of_an_evicted_segment_is_made_again(self):
         node = self.start("--bucket", self.bucket)
-        self.cli(node, "topic", "create", "t", "segment_entries=30", "local.retention.ms=0")
-        for first in range(0, 35, 5):  # so that the segment has objects of several uploads
-            put(node, "t", range(first, first + 5), 300_000)
+        self.cli(node, "topic", "create", "t", "segment_entries=150", "local.retention.ms=0")
+        for first in range(0, 175, 25):  # so that the segment has objects of several uploads
+            put(node, "t", range(first, first + 25), 60_000)
             self.cli(node, "bucket", "checkpoint")
         slowly(lambda: self.places(node, "t") == 1, "the eviction")
         for path in self.objects(0, ".0"):
             path.unlink()
         self.cli(node, "bucket", "checkpoint")
-        self.assertEqual(Client([node]).values("t"), list(range(35)))
+        self.assertEqual(Client([node]).values("t"), list(range(175)))
         slowly(lambda: self.cli(node, "bucket", "checkpoint") and self.states(node)[-1] == "complete", "a checkpoint with the new index")
         self.cli(node, "bucket", "check", "--newest")
         self.expect_restore(node, ["t"])

@@ -57,7 +57,8 @@ TEST_F(Identity, TheFirstNodeThatFoundsAnotherClusterDoesNotEndTheOthers) {
   ASSERT_EQ(first.request("REGISTER logs"), "OK");
   first.kill_hard();
   std::filesystem::remove_all(first.folder());
-  first.start_and_wait();  // the same command line, which has no --join
+  first.options().flags = {"--start-empty"};  // as on a machine of its own, where it sees no other node's data
+  first.start_and_wait();                     // its command line has no --join
   EXPECT_EQ(first.request("PUT logs x"), "ERR topic not found");
   Node& second = cluster_.node(2);
   ASSERT_TRUE(eventually([&] { return second.errors().contains("has founded a cluster of its own"); }));
@@ -69,6 +70,7 @@ TEST_F(Identity, TheFirstNodeThatFoundsAnotherClusterDoesNotEndTheOthers) {
 
   first.stop();
   std::filesystem::remove_all(first.folder());
+  first.options().flags = {};
   first.options().join = second.raft_address();
   first.start();
   cluster_.wait_until_formed();

@@ -145,7 +145,7 @@ TEST_F(Startup, ABadValueInTheEnvironmentIsRefusedByName) {
 TEST_F(Startup, APortInUseIsRefusedByNumber) {
   Node first = make_node();
   first.start_and_wait();
-  Node second({.id = 2, .data_dir = folder_ / "data"});
+  Node second({.id = 2, .data_dir = folder_ / "other"});
   auto command = second.command();
   *(std::ranges::find(command, "--client-port") + 1) = std::to_string(first.client_port());
   expect_refusal(command, kEnvironment, std::to_string(first.client_port()));

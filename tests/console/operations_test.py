@@ -316,7 +316,7 @@ class Operations(ConsoleCase):
         self.assertIn("--http-api", page.run("return document.querySelector('main button:disabled').title"))
 
     def test_the_overview_shows_the_error_and_the_recovery_point_of_the_backup(self):
-        node, page = self.start("--bucket", self.folder / "bucket", "--backup-interval-s", "1"), self.page
+        node, page = self.start("--bucket", self.folder / "bucket", "--backup-interval-s", "1", "--start-empty"), self.page
         page.open(node)
         page.see("is not a directory")
         (self.folder / "bucket").mkdir()

@@ -61,6 +61,13 @@ class OneNode(ApiCase):
         self.assertGreater(first["received_bytes_per_second"], 0)
         self.assertIn((60_010, 0), [(row["received_bytes"], row["received_bytes_per_second"]) for row in others])
 
+    def test_the_join_token_is_for_administrators(self):
+        node = self.start_secured()
+        api = Api(node, basic("root", ROOT_PASSWORD))
+        self.assertEqual(api("POST /cluster/join-token")["token"], self.cli(node, "node", "token").strip())
+        api("PUT /users/ann", {"password": "secret"})
+        self.refused(api.with_headers(basic("ann", "secret")).send("POST /cluster/join-token"), 403)
+
     def test_the_self_test_keeps_away_from_the_reserve(self):
         api = self.serve("--disk-reserve-bytes", "1000TiB")
         self.assertEqual([disk["bytes_per_second"] for disk in api("POST /nodes/1/self-test")["disks"]], [None])

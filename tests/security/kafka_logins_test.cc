@@ -45,6 +45,9 @@ TEST_F(KafkaLogins, AreNotNeededWithACertificate) {
   const std::vector<std::string> settings = {"security.protocol=SSL",
                                              "ssl.certificate.location=" + certificates_.certificate("shop"),
                                              "ssl.key.location=" + certificates_.key("shop")};
+  const Finished refused = kcat(settings, {"-P", "-t", "shop.orders", "-X", "message.timeout.ms=5000"}, "x\n");
+  EXPECT_TRUE(refused.errors.contains("authorization")) << "the user shop has a password: " << refused.errors;
+  expect_done(cli({"acl", "add", "CN=shop", "read,write,create", "topics", "shop."}));
   expect_done(kcat(settings, {"-P", "-t", "shop.orders"}, "one\n"));
   EXPECT_EQ(kcat(settings, {"-C", "-q", "-e", "-t", "shop.orders"}).output, "one\n");
 }

@@ -12,6 +12,7 @@
 #include "backup/format/choice.h"
 #include "metadata/service/stored_view.h"
 #include "metadata/state/backup/backup_notices.h"
+#include "metadata/state/backup/lost_records.h"
 #include "tests/sim/bucket_site.h"
 #include "tests/sim/text_client.h"
 
@@ -154,8 +155,12 @@ TEST(SimulatedFork, ARollbackBeyondTheWindowNamesWhatIsGoneAndBacksUpTheRest) {
   later.expect_swept();
 
   site->start();
-  site->await_checkpoint();
+  const std::int64_t started_ms = site->now_ms();
+  site->until([&] { return !metadata::all_lost_records(*site->view()).empty(); }, "the loss is recorded");
+  const metadata::Version recorded = site->view()->version();
+  site->until([&] { return site->view()->backup().state.last_complete() > recorded; }, "a checkpoint");
   EXPECT_NE(site->timeline(), later.timeline());
+  EXPECT_LT(site->view()->backup().state.recovery_point_ms(), started_ms);
   site->until([&] { return metadata::bucket_error(*site->view()).contains("segment"); }, "the loss shows");
   BucketSite(*site, site->kept_checkpoints().back()).expect_numbered("t", 0, 5);
 }

@@ -162,6 +162,7 @@ TEST(TopicConfigs, ChangeATopicExactlyIfTheyAreListedAsHavingAnEffect) {
                                   {"compression.type", "gzip"},
                                   {"message.timestamp.type", "LogAppendTime"},
                                   {"remote.log.copy.disable", "true"},
+                                  {"remote.storage.enable", "true"},
                                   {"walrus.fsync", "never"}};
   const TopicConfigs codec_of_level{
       {"compression.gzip.level", "gzip"}, {"compression.lz4.level", "lz4"}, {"compression.zstd.level", "zstd"}};

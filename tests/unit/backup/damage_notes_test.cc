@@ -88,7 +88,7 @@ TEST_F(BucketDamage, LostRecordsHoldTheRecoveryPointUntilTheyAreFoundOrTrimmed) 
   EXPECT_TRUE(report_found(12, cluster_.view()->version()));
   EXPECT_EQ(lost_records_of(*cluster_.view(), *partition())->from(), 12U);
   EXPECT_EQ(recovery_point_after_checkpoint(3), 1);
-  trim(15);
+  trim(20);
   EXPECT_EQ(recovery_point_after_checkpoint(4), 4);
 }
 

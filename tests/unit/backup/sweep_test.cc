@@ -20,6 +20,7 @@ namespace {
 class BucketSweep : public BackedUpCluster {
  protected:
   BucketSweep() {
+    objects_.objects[marker_key(kTimeline)] = {};
     roll(10);
     uploaded_ = upload(0, 10);
     first_ = write_checkpoint(0);
@@ -63,7 +64,7 @@ class BucketSweep : public BackedUpCluster {
     upload.set_end(end);
     upload.set_objects(1);
     upload.mutable_shared();
-    objects_.objects[DataName::index_of(upload).key()] = {};
+    objects_.objects[DataName::index_of(upload).key()] = SharedBytes(std::string(upload.index_bytes(), 'i'));
     return upload;
   }
   metadata::Upload record_shared(const metadata::Upload& upload) {
