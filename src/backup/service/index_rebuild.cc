@@ -1,11 +1,13 @@
 #include "backup/service/index_rebuild.h"
 
+#include <cstdint>
 #include <map>
 #include <string_view>
 #include <vector>
 
 #include "backup/format/upload_index.h"
 #include "backup/service/segment_upload.h"
+#include "base/bytes.h"
 #include "storage/record_batch.h"
 
 namespace walrus::backup {
@@ -20,11 +22,10 @@ io::Flow<Result<std::map<Offset, DataName>>> newest_objects(object_store::Bucket
     const auto name = DataName::parse(key);
     if (!name || name->key() != key || name->number == 0 || name->version > upload.version()) continue;
     if (name->version == upload.version() && name->nonce != upload.nonce()) continue;
-    const auto start = co_await bucket.get(key, 0, storage::kBatchHeaderBytes);
+    const auto start = co_await bucket.get(key, 0, sizeof(std::uint64_t));  // a batch begins with its offset
     if (!start && !is_damage(start.error())) co_return fail(start.error());
-    const auto header = start ? storage::parse_batch_header(start->view()) : fail(start.error());
-    if (!header) continue;
-    const auto [known, is_first] = objects.try_emplace(header->base_offset, *name);
+    if (!start || start->size() < sizeof(std::uint64_t)) continue;
+    const auto [known, is_first] = objects.try_emplace(Offset(load_big<std::uint64_t>(start->data())), *name);
     if (known->second.version < name->version) known->second = *name;
   }
   co_return objects;
