@@ -43,7 +43,8 @@ class JoinTokenTest(NodeCase):
 
         self.cli(first, "user", "add", "shop", stdin="shop's\n")
         (self.folder / "shop").write_text("shop's")
-        self.assertNotEqual(self.try_cli(first, "node", "token", login=["--user", "shop", "--password-file", self.folder / "shop"]).returncode, 0)
+        as_shop = ["--user", "shop", "--password-file", self.folder / "shop"]
+        self.assertNotEqual(self.try_cli(first, "node", "token", login=as_shop).returncode, 0)
         token = self.cli(first, "node", "token").strip()
         second = self.start(*self.token_flags(f"\ufeff{token}\r\n"), number=2, first=first)
         until(lambda: self.has_record(second), "the new node has the record")

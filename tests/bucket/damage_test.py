@@ -109,7 +109,8 @@ class DamageTest(DirectoryCase):
         for ending in lambda: path.write_bytes(whole), lambda: self.cli(node, "topic", "trim", "t", "--before", "20", "--yes"):
             flip(path)
             self.again(node, "--bucket", self.bucket, *OFTEN)  # without the records in its cache
-            slowly(lambda: Client([node]).once("FETCH t 10") and "no node has their records" in self.try_cli(node, "status").stdout, "the finding")
+            slowly(lambda: Client([node]).once("FETCH t 10") and "no node has their records" in self.try_cli(node, "status").stdout,
+                   "the finding")
             self.assertIn("topic t partition 0 from offset 10 and before offset 20", self.try_cli(node, "bucket", "checkpoint").stderr)
             held, count = self.backup(node)["recovery_point_ms"], len(self.states(node))
             slowly(lambda: len(self.states(node)) > count + 1, "more checkpoints")

@@ -229,7 +229,8 @@ class ForkTest(DirectoryCase):
         self.expect_failed_restore("--resotre-from", self.bucket, WALRUS_DATA_DIR=f'"{self.folder}"\r')
         self.expect_failed_restore("--datadir", self.folder, "\N{EM DASH}restore-from", self.bucket)
         for name in "WALRUS_RESTORE_FROM", "WALRUS_RESTORE_FORM":
-            self.assertIn(f"{name}: no such variable; a restore takes flags", self.expect_failed_restore("--data-dir", self.folder, **{name: self.bucket}))
+            refusal = self.expect_failed_restore("--data-dir", self.folder, **{name: self.bucket})
+            self.assertIn(f"{name}: no such variable; a restore takes flags", refusal)
         self.expect_failed_restore("--data-dir", self.folder, "restore", self.bucket)
         self.expect_failed_restore("--data-dir", self.folder, "--restore-from", self.bucket, "--force-new-cluster")
         for name in "WALRUS_AT", "WALRUS_TIMELINE", "WALRUS_DRILL":
