@@ -33,11 +33,11 @@ class DamageTest(DirectoryCase):
     def states(self, node):
         return [each["state"] for each in json.loads(self.cli(node, "bucket", "list", "--json"))["checkpoints"]]
 
-    def expect_restore(self, node, topics):
+    def expect_restore(self, node, topics, records=35):
         self.lose(node)
         self.again(node, "--restore-from", self.bucket)
         for topic in topics:
-            self.assertEqual(Client([node]).values(topic), list(range(35)))
+            self.assertEqual(Client([node]).values(topic), list(range(records)))
 
     def test_a_full_disk_evicts_only_tiered_topics_and_repairs_their_uploads_first(self):
         node = self.start("--bucket", self.bucket)
@@ -144,7 +144,7 @@ class DamageTest(DirectoryCase):
         self.assertEqual(Client([node]).values("t"), list(range(175)))
         slowly(lambda: self.cli(node, "bucket", "checkpoint") and self.states(node)[-1] == "complete", "a checkpoint with the new index")
         self.cli(node, "bucket", "check", "--newest")
-        self.expect_restore(node, ["t"])
+        self.expect_restore(node, ["t"], 175)
 
     def test_the_scrub_replaces_a_damaged_checkpoint(self):
         node = self.start("--bucket", self.bucket)
