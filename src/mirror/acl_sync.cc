@@ -50,14 +50,7 @@ std::optional<Acl> acl_here(kafka::CreateAclsRequest::Acl told, Notices& notices
   return std::nullopt;
 }
 
-struct SourceAcls {
-  std::set<Acl> to_copy;
-  std::set<Acl> on_cluster;  ///< These are never copied, and only compared.
-
-  bool contains(const Acl& acl) const { return to_copy.contains(acl) || on_cluster.contains(acl); }
-};
-
-io::Flow<Result<SourceAcls>> read_source_acls(Source& source, Notices& notices) {
+io::Flow<Result<std::set<Acl>>> read_source_acls(Source& source, Notices& notices) {
   WALRUS_CO_ASSIGN(const auto users, admin::NamePattern::compile(source.config().acl_users()));
   const kafka::DescribeAclsRequest request{.filter = {.pattern = kafka::PatternType::kAny}};
   WALRUS_CO_ASSIGN(const auto response,
@@ -68,8 +61,9 @@ io::Flow<Result<SourceAcls>> read_source_acls(Source& source, Notices& notices) 
   if (response.error != kafka::KafkaError::kNone) {
     co_return fail(ErrorCode::kUnavailable, "the source answers " + name_of(response.error));
   }
-  SourceAcls acls;
+  std::set<Acl> acls;
   for (const auto& resource : response.resources) {
+    if (resource.type == static_cast<std::int8_t>(metadata::Resource::kCluster)) continue;
     for (const auto& one : resource.acls) {
       std::string_view user = one.principal;
       if (user.starts_with("User:")) user.remove_prefix(user.find(':') + 1);
@@ -77,14 +71,10 @@ io::Flow<Result<SourceAcls>> read_source_acls(Source& source, Notices& notices) 
       if (one.permission != kafka::Permission::kDeny && !users.matches(user)) continue;
       const kafka::CreateAclsRequest::Acl told{resource.type, resource.name, resource.pattern, one.principal,
                                                one.host,      one.operation, one.permission};
-      if (resource.type == static_cast<std::int8_t>(metadata::Resource::kCluster)) {
-        if (auto acl = kafka::acl_of(told)) acls.on_cluster.insert(*std::move(acl));
-      } else if (auto acl = acl_here(told, notices)) {
-        acls.to_copy.insert(*std::move(acl));
-      }
+      if (auto acl = acl_here(told, notices)) acls.insert(*std::move(acl));
     }
   }
-  if (acls.to_copy.size() <= limits::kMaxAcls) co_return acls;
+  if (acls.size() <= limits::kMaxAcls) co_return acls;
   co_return fail(ErrorCode::kUnavailable, fmt::format("there are more than {}", limits::kMaxAcls));
 }
 
@@ -140,15 +130,15 @@ TopicNames mirrored_topics(const metadata::View& view, const metadata::MirrorInf
   return topics;
 }
 
-/// The DENYs here, and the ALLOWs of the selected users, that the source lacks. The ALLOWs of administrators are left
-/// out, and so are the implicit ones, which a source does not list.
+/// The ACLs here that the mirror would copy, but that the source lacks. The ALLOWs of administrators are left out, and
+/// so are the implicit ones, which a source does not list.
 std::vector<Acl> acls_only_here(const metadata::View& view, const metadata::MirrorInfo& mirror,
-                                const SourceAcls& at_source) {
+                                const std::set<Acl>& wanted) {
   std::vector<Acl> found;
   const auto users = admin::NamePattern::compile(mirror.config.acl_users());
   if (!users || !view.access()) return found;
   for (const Acl& acl : view.access()->acls) {
-    if (at_source.contains(acl)) continue;
+    if (acl.resource == metadata::Resource::kCluster || wanted.contains(acl)) continue;
     const Acl of_administrator{
         .resource = metadata::Resource::kCluster, .name = std::string(metadata::kClusterName), .user = acl.user};
     const bool is_exempt = metadata::is_implicit(view.access(), acl) || view.access()->acls.contains(of_administrator);
@@ -167,9 +157,9 @@ bool is_reversed(const metadata::View& view, const metadata::MirrorInfo& mirror)
 /// revoked since is removed here. ALLOWs stay if they cover only topics that the mirror does not fill, such as one with
 /// records that were set aside. DENYs stay, too, since they may be meant for this site alone.
 std::vector<Acl> revoked_since_reversal(const metadata::View& view, const metadata::MirrorInfo& mirror,
-                                        const SourceAcls& at_source) {
+                                        const std::set<Acl>& wanted) {
   if (!is_reversed(view, mirror)) return {};
-  std::vector<Acl> acls = acls_only_here(view, mirror, at_source);
+  std::vector<Acl> acls = acls_only_here(view, mirror, wanted);
   std::erase_if(acls, [&](const Acl& acl) { return acl.deny || metadata::is_copied_acl(view, acl); });
   if (acls.empty()) return acls;
   const TopicNames mirrored = mirrored_topics(view, mirror);
@@ -192,9 +182,9 @@ io::Flow<Status> revoke_own_acls(Context& context, const std::string& name, std:
 
 /// Warns of ACLs that will make this cluster differ from the source after a promotion. They are its own, or another
 /// mirror's.
-void name_further_acls(const metadata::View& view, const metadata::MirrorInfo& mirror, const SourceAcls& at_source,
+void name_further_acls(const metadata::View& view, const metadata::MirrorInfo& mirror, const std::set<Acl>& wanted,
                        Notices& notices) {
-  const std::vector<Acl> only_here = acls_only_here(view, mirror, at_source);
+  const std::vector<Acl> only_here = acls_only_here(view, mirror, wanted);
   const auto warn_of = [&](std::string_view effect, const auto& is_meant) {
     const auto first = std::ranges::find_if(only_here, is_meant);
     if (first == only_here.end()) return;
@@ -217,25 +207,25 @@ io::Flow<Notices> sync_acls(Context& context, std::string name, Source& source) 
   Notices notices;
   const metadata::MirrorPtr before = metadata::find_mirror(*context.metadata.view(), name);
   if (source.config().acl_users().empty() || !before || is_all_promoted(*before)) co_return notices;
-  const auto at_source = co_await read_source_acls(source, notices);
+  const auto wanted = co_await read_source_acls(source, notices);
   const metadata::ViewPtr view = context.metadata.view();
   const metadata::MirrorPtr mirror = metadata::find_mirror(*view, name);
   if (!mirror) co_return notices;
-  Status copied = at_source ? Status() : fail(at_source.error());
-  if (at_source) copied = co_await revoke_own_acls(context, name, revoked_since_reversal(*view, *mirror, *at_source));
-  if (copied) copied = co_await copy_differences(context, name, differences_to(*view, *mirror, at_source->to_copy));
+  Status copied = wanted ? Status() : fail(wanted.error());
+  if (wanted) copied = co_await revoke_own_acls(context, name, revoked_since_reversal(*view, *mirror, *wanted));
+  if (copied) copied = co_await copy_differences(context, name, differences_to(*view, *mirror, *wanted));
   const metadata::ViewPtr after = context.metadata.view();
   const metadata::MirrorPtr now = metadata::find_mirror(*after, name);
-  if (copied && now) name_further_acls(*after, *now, *at_source, notices);
+  if (copied && now) name_further_acls(*after, *now, *wanted, notices);
   if (!copied) notices.add_problem("ACLs are not copied: " + reason_of(copied.error()));
   const auto admits_anybody = [](const Acl& acl) {
     return !acl.deny && (acl.user == metadata::kAny || acl.user == metadata::kAnonymous);
   };
-  if (at_source && std::ranges::any_of(at_source->to_copy, admits_anybody)) {
+  if (wanted && std::ranges::any_of(*wanted, admits_anybody)) {
     notices.add_warning(
         "an ALLOW for * or ANONYMOUS is copied. It also admits clients without a login, unless the nodes have "
         "--require-login");
-  } else if (at_source && !at_source->to_copy.empty() && metadata::is_open_to_all(view->access())) {
+  } else if (wanted && !wanted->empty() && metadata::is_open_to_all(view->access())) {
     notices.add_warning(
         "ACLs are copied, but this cluster admits clients without a login: acl remove ANONYMOUS ends that");
   }

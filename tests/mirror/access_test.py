@@ -49,9 +49,6 @@ class AccessTest(MirrorCase, VersionsCase):
             self.cli(site, "user", "add", "bob", stdin="secret")
         for acl in "read topic pay", "read group billing", "write topics pa", "describe topic pay", "delete topic pay --deny":
             self.cli(self.source, "acl", "add", "bob", *acl.split())
-        for site in self.source, self.target:
-            for operation in "create", "describe":
-                self.cli(site, "acl", "add", "bob", operation, "cluster")
         self.add("--acls", ".*")
         self.verify()
         self.mirror("promote", "--all", "m")
@@ -60,7 +57,7 @@ class AccessTest(MirrorCase, VersionsCase):
 
         def acls():
             listed = json.loads(self.cli(self.target, "acl", "list", "--json"))
-            return sorted(f"{acl['user']} {acl['operation']} {acl['name']}" for acl in listed)
+            return sorted(f"{acl['user']} {acl['operation']} {acl['name']}" for acl in listed if acl["resource"] != "cluster")
         self.cli(self.source, "acl", "remove", "bob", "write", "topics", "pa")
         self.cli(self.target, "register", "own")
         self.cli(self.target, "acl", "add", "bob", "read", "topic", "own")
@@ -68,10 +65,10 @@ class AccessTest(MirrorCase, VersionsCase):
         before = acls()
         source = f"127.0.0.1:{self.source.kafka_port}"
         self.mirror("reverse", "m", "--source", source, "--refresh-ms", "200", "--topics", "pay", "--acls", ".*")
-        for acl in "read topic pay", "read group billing", "delete topic pay --deny", "create cluster":
+        for acl in "read topic pay", "read group billing", "delete topic pay --deny":
             self.cli(self.source, "acl", "remove", "bob", *acl.split())
-        left = [acl for acl in before if acl not in ("bob write pa", "bob read pay", "bob read billing", "bob create kafka-cluster")]
-        self.assertEqual(len(left), len(before) - 4)
+        left = [acl for acl in before if acl not in ("bob write pa", "bob read pay", "bob read billing")]
+        self.assertEqual(len(left), len(before) - 3)
         until(lambda: acls() == left, "the revocations hold here, too")
         self.assertIn("1 ACLs here deny more than the source's", self.verify())
 
