@@ -36,7 +36,7 @@ lint_text() {
 
 # The preset lint builds nothing but the generated headers. It tells how each source is compiled alone.
 generate_headers() {
-  build lint src/protocol/{peer,liveness,replication,tokens}.pb.h src/metadata/{metadata,shared_messages,since_level}.pb.h \
+  build lint src/protocol/{peer,handshake,liveness,replication,tokens}.pb.h src/metadata/{metadata,shared_messages,since_level}.pb.h \
     src/metadata/{backup,client,mirror,partition}_commands.pb.h src/stats/stats.pb.h walrus_commit
 }
 
