@@ -152,6 +152,7 @@ class DamageTest(DirectoryCase):
         flip(last := max(self.bucket.glob("*/checkpoints/*")))
         self.assertIn("bucket: finished; it has found damage", self.try_cli(node, "scrub", "--wait").stdout)
         slowly(lambda: max(self.bucket.glob("*/checkpoints/*[0-9]")) != last, "another checkpoint")
+        self.assertEqual(self.states(node).count("damaged"), 1)
         self.expect_restore(node, ["t"])
 
     def test_an_unmounted_bucket_is_no_damage(self):

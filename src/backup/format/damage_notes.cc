@@ -23,6 +23,10 @@ class DamageSearch {
 
  private:
   io::Flow<Status> search(std::size_t note) {
+    if (notes_[note].partition == kNoteOfCheckpoint) {
+      damaged_.insert(notes_[note].first);
+      co_return Status();
+    }
     const auto later = std::ranges::upper_bound(checkpoints_, notes_[note].first, {}, &CheckpointName::version);
     const auto first = static_cast<std::size_t>(later - checkpoints_.begin());
     // The checkpoints that were in flight during the upload may have it or not.

@@ -11,6 +11,9 @@
 
 namespace walrus::backup {
 
+/// In place of a note's partition: the checkpoint with the Raft index `first` is itself damaged.
+inline constexpr std::uint64_t kNoteOfCheckpoint = 0;
+
 io::Flow<Result<std::vector<DamageNote>>> list_damage_notes(object_store::Bucket& bucket, Timeline timeline);
 
 /// For each note, whether the state of a checkpoint needs its object. Pure.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "backup/format/catalog.h"
+#include "backup/format/damage_notes.h"
 #include "backup/service/lost_uploads.h"
 #include "backup/service/read_back.h"
 #include "backup/service/upload_repair.h"
@@ -33,7 +34,7 @@ const metadata::SegmentInfo* find_uploaded(const metadata::View& view, storage::
   return segment != nullptr && segment->evictable() ? segment : nullptr;
 }
 
-/// A damaged checkpoint cannot be repaired, so this requests the next one.
+/// A damaged checkpoint cannot be repaired, so this notes the damage and requests the next one.
 io::Flow<bool> is_last_checkpoint_intact(const Context& context) {
   const metadata::ViewPtr view = context.metadata.view();
   const auto names = co_await list_checkpoints(context.bucket, view->backup().state.timeline());
@@ -44,6 +45,9 @@ io::Flow<bool> is_last_checkpoint_intact(const Context& context) {
     if (read || read.error().code != ErrorCode::kCorrupt) co_return true;
   }
   log::warn("bucket: the last checkpoint is damaged, so another one is taken ({})", read.error().message());
+  const CheckpointName& damaged = names->back();
+  const DamageNote note{damaged.timeline, kNoteOfCheckpoint, 0, damaged.version, damaged.version};
+  (void)co_await context.bucket.put(note.key(), std::string(kDamageNoteText));
   metadata::ChangeBackup change;
   change.set_request_checkpoint(true);
   (void)co_await context.propose(change);
