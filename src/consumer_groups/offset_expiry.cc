@@ -101,8 +101,9 @@ io::Flow<> OffsetExpiry::expire(std::string name, std::int64_t before_ms) {
   std::set<std::string> topics;
   before->positions.each([&](const metadata::ConsumerPosition& position) {
     if (after->positions.find(position.partition) != nullptr) return;
-    if (const auto partition = metadata_.view()->find_partition(position.partition))
+    if (const auto partition = metadata_.view()->find_partition(position.partition)) {
       topics.insert(partition->topic->name);
+    }
   });
   for (const std::string& topic : topics) {
     log::info("consumer group {}: offsets in {} were unused for --offsets-retention-ms, and are deleted",

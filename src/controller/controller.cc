@@ -231,8 +231,9 @@ void Controller::plan() {
   plan_drops(view);
   if (loop_.now() >= next_retention_ && !retention_.in_flight()) retention_.start(retain(view));
   abort_timed_out(*view);
-  if (!expiry_.in_flight())
+  if (!expiry_.in_flight()) {
     expiry_.start(expire_abandoned(loop_, metadata_, time_.passed(), retention_times_, deleted_groups_));
+  }
   log_losses(*view);
 }
 

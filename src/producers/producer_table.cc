@@ -214,8 +214,9 @@ Result<ProducerTable> ProducerTable::read(const peer::ProducersReply& from, io::
     for (int i = 0; i < batches; ++i) {
       producer.ring[static_cast<std::size_t>(i)] = {
           .sequence = state.sequences(i), .records = state.records(i), .first = Offset(state.offsets(i))};
-      if (i < state.append_times_ms_size())
+      if (i < state.append_times_ms_size()) {
         producer.set_append_time(static_cast<std::size_t>(i), state.append_times_ms(i));
+      }
     }
     const bool once = producers.by_last_batch.emplace(producer.last().first, id).second &&
                       producers.by_id.emplace(id, std::move(producer)).second;

@@ -29,8 +29,9 @@ Status look_for_other_node(const Config& config) {
   std::error_code error;
   for (std::filesystem::directory_iterator at(config.data_dir, error), end; !error && at != end; at.increment(error)) {
     const std::string name = at->path().filename();
-    if (!name.starts_with(kNodePrefix) || name.find_first_not_of("0123456789", kNodePrefix.size()) != name.npos)
+    if (!name.starts_with(kNodePrefix) || name.find_first_not_of("0123456789", kNodePrefix.size()) != name.npos) {
       continue;
+    }
     if (name == fmt::format("{}{}", kNodePrefix, config.node_id) || !was_in_a_cluster(at->path())) continue;
     return fail(
         ErrorCode::kIdentityRefused,
@@ -85,8 +86,9 @@ Status FoundingCheck::await() {
 
 std::optional<std::string> FoundingCheck::obstacle() {
   const auto now = std::chrono::steady_clock::now();
-  if (looking_.valid() && looking_.wait_for(std::chrono::seconds(0)) == std::future_status::ready)
+  if (looking_.valid() && looking_.wait_for(std::chrono::seconds(0)) == std::future_status::ready) {
     last_ = looking_.get();
+  }
   if (!looking_.valid() && now >= next_look_ && (!last_ || !*last_)) {
     next_look_ = now + kFoundingRetry;
     if (config_.bucket.location.empty()) {

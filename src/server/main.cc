@@ -194,8 +194,9 @@ int main(int argc, char** argv) {
     return refuse_start(config, ExitCode::kIdentity, finished.error().detail);
   }
   std::optional<server::FoundingCheck> founding;
-  if (const auto refusal = prepare_first_start(config, founding))
+  if (const auto refusal = prepare_first_start(config, founding)) {
     return refuse_start(config, refusal->code, refusal->reason);
+  }
   auto node = server::Server::open(config);
   if (!node) return refuse_start(config, node.error().code, node.error().reason);
   return (*node)->run([&arguments]() -> Result<server::Config> {

@@ -70,8 +70,9 @@ bool is_service_link(const std::string& name, const std::vector<std::string>& na
 
 /// The variable that is spelt like `name`, or else the longest that shares its first words with it.
 std::string suggest_variable(const std::string& name, const std::vector<Names>& known) {
-  if (const auto meant = nearest_name(as_variable(name), known))
+  if (const auto meant = nearest_name(as_variable(name), known)) {
     return fmt::format("; did you mean {}?", meant->variable);
+  }
   if (name.starts_with("WALRUS_ADMIN_PASS") || name.starts_with("WALRUS_ADMIN_USERNAME")) {
     return fmt::format("; the first administrator is {}=NAME:PASSWORD", kAdminUserVariable);
   }

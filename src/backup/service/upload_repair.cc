@@ -113,8 +113,9 @@ class UploadRepair {
     upload.set_nonce(metadata::unique_random(context_.loop));
     upload.clear_producers_bytes();
     upload.clear_producers_crc();
-    if (upload.partition() != partition_.value())
+    if (upload.partition() != partition_.value()) {
       co_return Status();  // the objects are those of a restored topic's original
+    }
     if (co_await context_.bucket.put(DataName::index_of(upload).key(), index)) (void)co_await context_.propose(change);
     co_return Status();
   }

@@ -162,8 +162,9 @@ std::optional<Offset> Uploader::due_end(const metadata::View& view, const metada
   const metadata::BackupState& state = view.backup().state;
   if (is_settled(segment, state.timeline())) return std::nullopt;
   if (segment.remote() && waits_for_claim(state, partition.id, segment.id)) return std::nullopt;
-  if (uploader_of(view, partition, segment) != context_.options.self || !may_write_objects(context_, view))
+  if (uploader_of(view, partition, segment) != context_.options.self || !may_write_objects(context_, view)) {
     return std::nullopt;
+  }
   Offset end = segment.end;
   if (!segment.sealed()) {
     const auto after = cuts_.upper_bound({partition.id, segment.epoch});  // an earlier leader may have reported the cut
