@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <string>
 #include <utility>
 
 #include "backup/format/catalog.h"
@@ -65,6 +66,10 @@ class DamageSearch {
 };
 
 }  // namespace
+
+io::Flow<> write_damage_note(object_store::Bucket& bucket, DamageNote note) {
+  (void)co_await bucket.put(note.key(), std::string(kDamageNoteText));
+}
 
 io::Flow<Result<std::vector<DamageNote>>> list_damage_notes(object_store::Bucket& bucket, Timeline timeline) {
   WALRUS_CO_ASSIGN(const auto keys, co_await bucket.list(damage_notes_of(timeline)));

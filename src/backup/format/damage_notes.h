@@ -14,6 +14,9 @@ namespace walrus::backup {
 /// In place of a note's partition: the checkpoint with the Raft index `first` is itself damaged.
 inline constexpr std::uint64_t kNoteOfCheckpoint = 0;
 
+/// A full bucket takes no note, and must not keep the cluster from knowing of the damage. So a failure is ignored.
+io::Flow<> write_damage_note(object_store::Bucket& bucket, DamageNote note);
+
 io::Flow<Result<std::vector<DamageNote>>> list_damage_notes(object_store::Bucket& bucket, Timeline timeline);
 
 /// For each note, whether the state of a checkpoint needs its object. Pure.

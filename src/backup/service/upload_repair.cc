@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "backup/format/damage_notes.h"
 #include "backup/service/index_rebuild.h"
 #include "backup/service/read_back.h"
 #include "base/code_probe.h"
@@ -178,13 +179,12 @@ class UploadRepair {
     co_return reported || reported.error().code == ErrorCode::kConflict ? Status() : fail(reported.error());
   }
 
-  /// A full bucket takes no note, and must not keep the cluster from knowing of the damage.
   io::Flow<> note(const UploadDamage& damage) {
     if (!may_write_objects(context_, *view_) || std::exchange(noted_, damage.version) == damage.version) co_return;
     const metadata::Upload& upload = *segment_.upload;
     const DamageNote name{view_->backup().state.timeline(), upload.partition(), upload.segment(), damage.version,
                           upload.version()};
-    (void)co_await context_.bucket.put(name.key(), std::string(kDamageNoteText));
+    co_await write_damage_note(context_.bucket, name);
   }
 
   const Context& context_;

@@ -47,7 +47,7 @@ io::Flow<bool> is_last_checkpoint_intact(const Context& context) {
   log::warn("bucket: the last checkpoint is damaged, so another one is taken ({})", read.error().message());
   const CheckpointName& damaged = names->back();
   const DamageNote note{damaged.timeline, kNoteOfCheckpoint, 0, damaged.version, damaged.version};
-  (void)co_await context.bucket.put(note.key(), std::string(kDamageNoteText));
+  co_await write_damage_note(context.bucket, note);
   metadata::ChangeBackup change;
   change.set_request_checkpoint(true);
   (void)co_await context.propose(change);
