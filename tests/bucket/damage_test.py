@@ -127,6 +127,7 @@ class DamageTest(DirectoryCase):
         self.fill(node, "t")
         self.objects(0)[0].unlink()
         self.objects(1, ".0")[0].unlink()
+        flip(self.objects(2)[0])
         self.cli(node, "topic", "delete", "t", "--yes")
         self.cli(node, "topic", "restore", "t")
         self.assertEqual(Client([node]).values("t"), list(range(35)))

@@ -14,6 +14,7 @@
 #include "backup/service/checkpoint_plan.h"
 #include "backup/service/claim.h"
 #include "backup/service/missing_uploads.h"
+#include "backup/service/upload_repair.h"
 #include "base/log.h"
 #include "metadata/state/backup/saved_deletions.h"
 #include "metadata/state/cluster_state.h"
@@ -27,6 +28,8 @@ constexpr auto kCutTimeout = std::chrono::seconds(5);
 constexpr auto kMinUploadTimeout = std::chrono::seconds(60);
 /// A trim waits for its checkpoint, so the listing of a large bucket is cut short.
 constexpr auto kListingTime = std::chrono::seconds(3);
+/// So is the download of a large topic, whose deletion a client waits for.
+constexpr auto kReadBackTime = std::chrono::seconds(3);
 constexpr int kPollPauseFactor = 10;
 /// Until the timeline has had this many claims, each checkpoint first looks for checkpoints written by a copy of this
 /// cluster from before the upgrade. Later only the sweep looks for them.
@@ -115,6 +118,19 @@ SavedDeletions deletions_saved_by(const metadata::StoredCheckpoint& checkpoint, 
   return saved;
 }
 
+/// Repairs the uploads of the topics that are being deleted, while the nodes still have their records.
+io::Flow<Status> read_back_deleted_topics(const Context& context, metadata::ViewPtr view) {
+  for (const metadata::PartitionPtr& partition : all_partitions(*view)) {
+    if (partition->topic->deleted_at == 0) continue;
+    for (const metadata::SegmentInfo& segment : partition->segments) {
+      if (segment.remote()) continue;
+      const auto verdict = co_await check_upload(context, partition->id, segment);
+      if (!verdict && verdict.error().code != ErrorCode::kConflict) co_return fail(verdict.error());
+    }
+  }
+  co_return Status();
+}
+
 io::Flow<Status> complete_checkpoint(const Context& context, metadata::Version version, std::int64_t began_ms) {
   auto checkpoint = std::make_shared<metadata::StoredCheckpoint>();
   checkpoint->set_began_ms(began_ms);
@@ -122,6 +138,7 @@ io::Flow<Status> complete_checkpoint(const Context& context, metadata::Version v
   const metadata::ViewPtr view = context.metadata.view();
   if (view->backup().state.last_requested() > view->backup().state.last_complete()) {
     (void)co_await expect_all_uploads(context, context.loop.now() + kListingTime);
+    (void)co_await io::with_timeout(context.loop, kReadBackTime, read_back_deleted_topics(context, view));
   }
   WALRUS_CO_ASSIGN(const CheckpointProgress progress, co_await await_uploads(context, version, checkpoint));
   if (!progress.torn.empty()) WALRUS_CO_TRY(co_await mend_torn(context, checkpoint, progress.torn));
