@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <string_view>
 #include <unistd.h>
+#include <utility>
 
 #include "base/standard_streams.h"
 #include "base/text_encoding.h"
@@ -68,6 +69,12 @@ std::string note_on_age(const std::string& request, const std::string& preview) 
   return age + "The count includes records that reach this age within the next hour.\n";
 }
 
+/// Empty for a request about the cluster or a mirror.
+std::string topic_of(std::string_view request) {
+  const std::string_view verb = protocol::take_word(request);
+  return std::string(verb == "DEFAULTS" || verb == "MIRROR" ? "" : protocol::take_word(request));
+}
+
 }  // namespace
 
 void add_preview_flags(CLI::App& command, PreviewOptions& options) {
@@ -123,8 +130,27 @@ std::string with_fixed_end(client::Connection& connection, const std::string& re
   return fmt::format("TRIM {} {}", protocol::take_word(words), preview.at("before").dump());
 }
 
+CountedTopic::CountedTopic(client::Connection& connection, std::string name)
+    : connection_(connection),
+      name_(std::move(name)),
+      id_(name_.empty() || ::isatty(STDIN_FILENO) == 0 ? "" : read_id()) {}
+
+std::string CountedTopic::read_id() const {
+  const auto topic = ask_json(connection_, "DESCRIBE " + name_);
+  return topic ? cell_of(*topic, "topic_id") : "";
+}
+
+bool CountedTopic::is_replaced() const {
+  if (id_.empty()) return false;
+  if (const std::string id = read_id(); id.empty() || id == id_) return false;
+  print_error(
+      fmt::format("nothing was changed: {} was deleted and created again while you were asked", printable(name_)));
+  return true;
+}
+
 std::optional<ExitStatus> confirm_deletions(client::Connection& connection, const std::string& request,
-                                            const PreviewOptions& options, const std::string& topic) {
+                                            const PreviewOptions& options) {
+  const std::string topic = topic_of(request);
   if (options.dry_run) {
     const auto reply = ask(connection, "PREVIEW " + request, kCountingTime);
     if (!reply) return report(reply.error(), RequestKind::kOther, topic);
@@ -132,11 +158,12 @@ std::optional<ExitStatus> confirm_deletions(client::Connection& connection, cons
     print_stderr("{}", note_on_age(request, *reply));
     return printed;
   }
+  if (options.yes) return std::nullopt;
+  const CountedTopic counted(connection, topic);
   // A script is told, but not asked: those written for earlier versions do not give --yes.
-  if (options.yes || !announce_deletions(connection, request) || !is_interactive() || agrees_to(connection, "Go on")) {
-    return std::nullopt;
-  }
-  return report(ExitStatus::kRefused, "nothing was changed");
+  if (!announce_deletions(connection, request) || !is_interactive()) return std::nullopt;
+  if (!agrees_to(connection, "Go on")) return report(ExitStatus::kRefused, "nothing was changed");
+  return counted.is_replaced() ? std::optional(ExitStatus::kRefused) : std::nullopt;
 }
 
 }  // namespace walrus::cli

@@ -36,9 +36,26 @@ bool announce_deletions(client::Connection& connection, const std::string& reque
 /// Other requests stay as they are.
 std::string with_fixed_end(client::Connection& connection, const std::string& request);
 
+/// Consent is for the topic whose records were counted, and not for a new one of its name. Make this before the
+/// preview.
+class CountedTopic {
+ public:
+  CountedTopic(client::Connection& connection, std::string name);
+
+  /// True, with a message, if the topic was deleted and created again since.
+  bool is_replaced() const;
+
+ private:
+  std::string read_id() const;
+
+  client::Connection& connection_;
+  const std::string name_;
+  const std::string id_;  // empty if it is unknown, or if nobody can be asked
+};
+
 /// Nothing if `request` is to be sent; otherwise the status with which the command ends. Only a terminal is asked, so
 /// scripts go on.
 std::optional<ExitStatus> confirm_deletions(client::Connection& connection, const std::string& request,
-                                            const PreviewOptions& options, const std::string& topic = {});
+                                            const PreviewOptions& options);
 
 }  // namespace walrus::cli

@@ -96,7 +96,7 @@ ExitStatus create(client::Connection& connection, const TopicCommandOptions& opt
 ExitStatus alter(client::Connection& connection, const TopicCommandOptions& options, const std::string& words) {
   const bool of_cluster = options.action == TopicCommandOptions::Action::kDefaults;
   const std::string request = (of_cluster ? "DEFAULTS" : "ALTER " + options.topic) + words;
-  if (const auto ended = confirm_deletions(connection, request, options.preview, options.topic)) return *ended;
+  if (const auto ended = confirm_deletions(connection, request, options.preview)) return *ended;
   const auto read = [&] {
     if (of_cluster) return read_default_values(connection);
     return transformed(read_topic_values(connection, options.topic),
@@ -119,7 +119,7 @@ ExitStatus remove(client::Connection& connection, const TopicCommandOptions& opt
     std::cerr << "Records that no checkpoint has yet cannot be restored afterwards.\n";
   }
   if (options.preview.dry_run) {
-    return confirm_deletions(connection, request, options.preview, options.topic).value_or(ExitStatus::kOk);
+    return confirm_deletions(connection, request, options.preview).value_or(ExitStatus::kOk);
   }
   if (!options.preview.yes && ::isatty(STDIN_FILENO) == 1) {
     const auto described = ask(connection, "DESCRIBE " + options.topic);
@@ -127,9 +127,11 @@ ExitStatus remove(client::Connection& connection, const TopicCommandOptions& opt
       return report(described.error(), RequestKind::kOther, options.topic);
     }
   }
+  const CountedTopic counted(connection, options.topic);
   if (!is_confirmed(connection, options, request)) {
     return report(ExitStatus::kUsage, "nothing was deleted: say --yes when it is meant");
   }
+  if (counted.is_replaced()) return ExitStatus::kRefused;
   if (const auto reply = ask(connection, request); !reply) {
     return report(reply.error(), RequestKind::kOther, options.topic);
   }

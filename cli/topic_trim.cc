@@ -56,7 +56,7 @@ ExitStatus trim_segments(client::Connection& connection, const TopicCommandOptio
   if (!found) return report(found.error(), RequestKind::kOther, options.topic);
   const std::string offset = std::to_string(*found);
   const std::string request = with_fixed_end(connection, fmt::format("TRIM {} {}", options.topic, offset));
-  if (const auto ended = confirm_deletions(connection, request, options.preview, options.topic)) return *ended;
+  if (const auto ended = confirm_deletions(connection, request, options.preview)) return *ended;
   const OrderedJson before = ask_json(connection, "DESCRIBE " + options.topic).value_or(OrderedJson());
   const auto start = ask(connection, request);
   if (!start) return report(start.error(), RequestKind::kOther, options.topic);
@@ -133,6 +133,7 @@ ExitStatus trim_as_counted(client::Connection& connection, const TopicCommandOpt
 }
 
 ExitStatus trim_exactly(client::Connection& connection, const TopicCommandOptions& options) {
+  const CountedTopic topic(connection, options.topic);
   auto listed = get_all_pages(connection, api_path({"topics", options.topic, "partitions"}), "partitions");
   if (!listed) return report(listed.error(), RequestKind::kOther, options.topic);
   OrderedJson partitions = listed->at("partitions");
@@ -168,6 +169,7 @@ ExitStatus trim_exactly(client::Connection& connection, const TopicCommandOption
     print_stderr("{}", losses);
     if (!is_interactive()) return report(ExitStatus::kUsage, "nothing was deleted: say --yes when it is meant");
     if (!agrees_to(connection, "Go on")) return report(ExitStatus::kRefused, "nothing was changed");
+    if (topic.is_replaced()) return ExitStatus::kRefused;
   }
   return trim_as_counted(connection, options, partitions);
 }

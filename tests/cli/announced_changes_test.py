@@ -22,7 +22,7 @@ class AnnouncedChanges(QueueCase):
     def say(self, line, **how):
         return self.cli(self.server, *line.split(), **how)
 
-    def confirm(self, words, meanwhile):
+    def confirm(self, words, meanwhile, question=b"[y/N]", answer=b"y", status=0):
         """Agrees at a terminal after `meanwhile` has run. Returns what was shown until the question."""
         ours, theirs = pty.openpty()
         self.addCleanup(os.close, ours)
@@ -30,11 +30,11 @@ class AnnouncedChanges(QueueCase):
         with subprocess.Popen(command, stdin=theirs, stdout=theirs, stderr=theirs) as program:
             os.close(theirs)
             shown = b""
-            while b"[y/N]" not in shown:
+            while question not in shown:
                 shown += os.read(ours, 4096)
             meanwhile()
-            os.write(ours, b"y\n")
-            self.assertEqual(program.wait(60), 0)
+            os.write(ours, answer + b"\n")
+            self.assertEqual(program.wait(60), status)
         return shown.decode()
 
     def start_of(self, partition):
@@ -61,6 +61,20 @@ class AnnouncedChanges(QueueCase):
         self.put("t", 5)
         self.assertIn("up to 10 of 15 records", self.confirm(["topic", "trim", "t", "20"], lambda: write(5, 2)))
         self.assertEqual(self.start_of("t"), 10)
+
+    def test_consent_is_not_for_a_new_topic_of_the_same_name(self):
+        def create():
+            self.say("topic create t")
+            self.put("t", 10)
+
+        def replace():
+            self.say("topic delete t --yes")
+            create()
+        create()
+        self.confirm(["topic", "trim", "t", "--before", "latest"], replace, status=1)
+        self.confirm(["topic", "alter", "t", "retention.ms=1"], replace, status=1)
+        self.confirm(["topic", "delete", "t"], replace, question=b"to go on:", answer=b"t", status=1)
+        self.assertEqual(self.start_of("t"), 0)
 
     def test_a_running_share_group_is_neither_reset_nor_deleted(self):
         self.say("topic create jobs --partitions 2")
