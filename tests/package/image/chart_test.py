@@ -1,5 +1,6 @@
 """The Helm chart: a real API server takes its objects, and the image works with what its StatefulSet gives a pod."""
 
+import base64
 import itertools
 import json
 import os
@@ -46,6 +47,10 @@ class ChartTest(unittest.TestCase):
         self.tools = fetched("kubernetes") / "tools/bin"
         self.environment = {"PATH": f"{self.tools}:{os.environ['PATH']}", "HOME": SCRATCH}
         prepare_network()
+        # The Secret that the chart creates, as the kubelet mounts it.
+        secret = next(item for item in self.objects({}) if item["kind"] == "Secret")
+        (folder := SCRATCH / secret["metadata"]["name"]).mkdir(exist_ok=True)
+        (folder / "token").write_bytes(base64.b64decode(secret["data"]["token"]))
 
     def helm(self, verb, values, *flags):
         return run("helm", verb, "walrus", CHART, "-n", "shop", "--values", "-", *flags, input=json.dumps(values), env=self.environment)
@@ -125,9 +130,11 @@ class ChartTest(unittest.TestCase):
         self.assertEqual((context["readOnlyRootFilesystem"], context["capabilities"]), (False, {"drop": ["ALL"]}))
 
     def test_a_node_is_told_its_memory(self):
-        for resources, wanted in [({}, "requests.memory"), ({"limits": {"memory": "2Gi"}}, "limits.memory")]:
-            variables = {each["name"]: each for each in self.pod_of({"resources": resources})["containers"][0]["env"]}
-            self.assertEqual(variables["WALRUS_MEMORY_BYTES"]["valueFrom"]["resourceFieldRef"]["resource"], wanted)
+        for resources, limit in [({}, "1Gi"), ({"limits": {"memory": "2Gi"}}, "2Gi")]:
+            container = self.pod_of({"resources": resources})["containers"][0]
+            variables = {each["name"]: each for each in container["env"]}
+            self.assertEqual(variables["WALRUS_MEMORY_BYTES"]["valueFrom"]["resourceFieldRef"]["resource"], "limits.memory")
+            self.assertEqual(container["resources"]["limits"]["memory"], limit)
 
     def test_the_values_of_the_manual_are_taken(self):
         pages = "".join(page.read_text() for page in SOURCE.glob("docs/operating/kubernetes*.md"))
