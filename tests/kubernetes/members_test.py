@@ -23,7 +23,9 @@ class MembersTest(ReleaseCase):
         self.await_pods(5, never_below=3)
         self.remove(5)
         self.take_down("walrus-3")  # a node that is only down is still a member
-        for shrink in lambda: self.helm("upgrade"), lambda: self.tool("helm", "rollback", "walrus", "1"), self.apply:
+        # Unless the Secret is named, a rendered chart has another token, which kubectl would take over from Helm.
+        for shrink in (lambda: self.helm("upgrade"), lambda: self.tool("helm", "rollback", "walrus", "1"),
+                       lambda: self.apply(joinToken={"secret": "walrus-join-token"})):
             self.assertRaisesRegex(AssertionError, "drain and remove node 4", shrink)
         self.assertEqual(self.stateful_set()["spec"]["replicas"], 5)
         self.kubelet.broken = set()
