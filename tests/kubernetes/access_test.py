@@ -63,7 +63,8 @@ class AccessTest(ReleaseCase):
         self.curl(f"{console}/topics", "--cacert", SCRATCH / "ca.crt", "--oauth2-bearer", token)
 
         self.set_secret("shop-login", {"password": "changed"})
-        wanted["topics"][0] |= {"partitions": 8, "config": {"retention.ms": 86400000, "min.cleanable.dirty.ratio": 0.25}}
+        # The record reaches this age within the hour, so it counts as deleted.
+        wanted["topics"][0] |= {"partitions": 8, "config": {"retention.ms": 1800000, "min.cleanable.dirty.ratio": 0.25}}
         wanted["users"][1] = {"name": "other", "absent": True}
         wanted["acls"] = [wanted["acls"][0] | {"operations": ["write"], "absent": True}]
         self.assertRaises(AssertionError, self.helm, "upgrade", **values)
@@ -72,14 +73,14 @@ class AccessTest(ReleaseCase):
         for _ in range(2):
             self.helm("upgrade", **values)
         self.assertNotIn("other", self.cli("user", "list"))
-        self.assertIn("86400000", self.cli("topic", "describe", "orders#7", "--json"))
+        self.assertIn("1800000", self.cli("topic", "describe", "orders#7", "--json"))
         self.log_in("shop", "changed")
         self.assertRaisesRegex(AssertionError, "write", self.cli, "put", "orders", "refused")
         self.tool("helm", "rollback", "walrus", "2")
         self.assertRaisesRegex(AssertionError, "write", self.cli, "put", "orders", "refused")
         self.log_in("admin", "secret")
         self.assertNotIn("other", self.cli("user", "list"))
-        self.assertIn("86400000", self.cli("topic", "describe", "orders#7", "--json"))
+        self.assertIn("1800000", self.cli("topic", "describe", "orders#7", "--json"))
         self.assertEqual(self.cli("get", "orders#5"), "kept\n")
 
     def test_revoked_access_stays_revoked_when_older_jobs_run_late(self):
