@@ -51,7 +51,10 @@ class Reverser {
     WALRUS_CO_TRY(co_await plan(topics));
     if (steps_.empty() && request_.configure.expected_version() == 0) {
       co_return fail(ErrorCode::kRefused,
-                     "this cluster has none of the source's topics that are selected: use mirror add");
+                     selected_topics(source_.config(), topics).empty()
+                         ? "the source lists no selected topic: check --topics, and that the source's ACLs let the "
+                           "mirror's user read its topics"
+                         : "this cluster has none of the source's topics that are selected: use mirror add");
     }
     WALRUS_CO_TRY(co_await await_transactions());
     WALRUS_CO_TRY(co_await lower_cuts(topics));

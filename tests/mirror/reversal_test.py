@@ -334,6 +334,7 @@ class ReversalTest(MirrorCase, VersionsCase):
         self.fail_over(lambda: self.cli(self.source, "topic", "alter", "t", "partitions=2"))
         wrong_way = self.try_cli(self.source, "mirror", "reverse", "m", "--source", f"127.0.0.1:{self.target.kafka_port}")
         self.assertIn("run mirror reverse at the other one", wrong_way.stderr)
+        self.assertIn("the source lists no selected topic", self.refusal(*words, "--topics", "other"))
         self.assertIn("it has 2 partitions here, and 1 at the source", self.refusal(*words))
         self.cli(self.source, "topic", "alter", "t", "partitions=2")
         self.assertIn("only --keep-deleted keeps them", self.refusal(*words))
