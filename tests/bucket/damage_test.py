@@ -156,6 +156,16 @@ class DamageTest(DirectoryCase):
         self.assertEqual(self.states(node).count("damaged"), 1)
         self.expect_restore(node, ["t"])
 
+    def test_an_undo_from_a_damaged_checkpoint_names_the_way_out(self):
+        node = self.start("--bucket", self.bucket)
+        self.fill(node, "t")
+        intact = json.loads(self.cli(node, "bucket", "list", "--json"))["checkpoints"][-1]["checkpoint"]
+        self.cli(node, "topic", "delete", "t", "--yes")
+        flip(max(self.bucket.glob("*/checkpoints/*")))
+        self.assertIn("names the newest intact checkpoint, for --at", self.try_cli(node, "topic", "restore", "t").stderr)
+        self.cli(node, "topic", "restore", "t", "--at", intact)
+        self.assertEqual(Client([node]).values("t"), list(range(35)))
+
     def test_an_unmounted_bucket_is_no_damage(self):
         node = self.start("--bucket", self.bucket, *OFTEN, "--scrub-interval-s", "1")
         self.fill(node, "t", "local.retention.ms=0")

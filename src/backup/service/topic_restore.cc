@@ -335,6 +335,9 @@ io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore
   if (!reply && reply.error().code == ErrorCode::kNotFound) {
     reply.error().detail += co_await tell_of_parent_timeline(context, view->backup().state);
   }
+  if (!reply && reply.error().code == ErrorCode::kCorrupt) {
+    reply.error().detail += ". `walrus-cli bucket check` names the newest intact checkpoint, for --at";
+  }
   if (reply || !named || named->deleted_at == 0) co_return reply;
   co_return fail(reply.error().code,
                  fmt::format("{}. The deletion of {} is still pending. To cancel it: {}", reply.error().message(),
