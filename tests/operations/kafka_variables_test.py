@@ -261,7 +261,7 @@ class KafkaVariablesTest(NodeCase):
         node = BROKER | {"KAFKA_NODE_ID": "2", "KAFKA_LISTENERS": "CONTROLLER://:1,A://:9"}
         for name, value, joined in (("VOTERS", "1@127.0.0.2:1", "127.0.0.2:1"), ("VOTERS", "2@two:1", "none"),
                                     ("BOOTSTRAP_SERVERS", "127.0.0.1:2", "127.0.0.1:2"), ("BOOTSTRAP_SERVERS", "127.0.0.1:1", "none")):
-            self.expect(node | {f"KAFKA_CONTROLLER_QUORUM_{name}": value}, {"join": joined})
+            self.expect(node | {f"KAFKA_CONTROLLER_QUORUM_{name}": value}, {"join": joined, "raft-host": "0.0.0.0"})
         self.expect_refusal({"KAFKA_PROCESS_ROLES": "broker"}, "is no controller and names none")
 
     def test_a_directory_that_cannot_be_written_is_named(self):
