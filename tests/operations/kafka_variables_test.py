@@ -58,6 +58,12 @@ class KafkaVariablesTest(NodeCase):
         self.assertCountEqual(re.findall(r"(\S+) has no effect", done.stderr), unused)
         return done.stderr
 
+    def test_only_a_container_with_peers_opens_its_internal_port(self):
+        self.expect({}, {"raft-host": "127.0.0.1"})
+        self.expect({"WALRUS_NODE_ID": "2", "WALRUS_JOIN": "a:6000"}, {"raft-host": "0.0.0.0"})
+        self.name_host("walrus-0")
+        self.expect({}, {"raft-host": "0.0.0.0"})
+
     def test_a_command_runs_in_place_of_the_node(self):
         self.assertEqual(self.enter(BROKER, "sh", "-c", "echo a  b").stdout, "a b\n")
 
