@@ -45,11 +45,11 @@ package_arm64() {
   ensure_deps arm64 ${1:+test}
   # shellcheck source=tools/dev/sysroot.sh
   source "$ROOT/tools/dev/sysroot.sh"
-  WALRUS_SYSROOT=$(realpath -m "$(build_dir sysroot-arm64)")
-  export WALRUS_SYSROOT
-  make_sysroot arm64 "$WALRUS_SYSROOT"
+  ARM64_SYSROOT=$(realpath -m "$(build_dir sysroot-arm64)")
+  export ARM64_SYSROOT
+  make_sysroot arm64 "$ARM64_SYSROOT"
   build package-arm64 walrusd walrus-cli-completions walrus_client_package walrus_store_package
-  "$ROOT/packaging/make_packages" "$(build_dir package-arm64)" "$BUILD_ROOT/dist-arm64" "$WALRUS_SYSROOT"
+  "$ROOT/packaging/make_packages" "$(build_dir package-arm64)" "$BUILD_ROOT/dist-arm64" "$ARM64_SYSROOT"
   [ -n "$1" ] || return 0
   step "the published files for ARM" "$ROOT/tests/package/published_test" "$BUILD_ROOT/dist-arm64"
   build_configured package-arm64 golden_test conformance_test released_store_program
