@@ -17,12 +17,13 @@ inline constexpr auto kFileFaultNames =
     std::to_array<std::string_view>({"flip", "zero", "truncate", "delete", "older copy", "bad sector"});
 
 /// A flip, zeros, a cut or a bad sector at this position, or the deletion of the file. In place, and durable when it
-/// returns.
+/// returns, unless another fault makes the sync fail. The damage is done then, too, so that is no error.
 inline Status damage_at(io::SimDisk& disk, const std::string& path, FileFault fault, std::uint64_t at) {
   constexpr std::uint64_t kBlock = 4'096;
   if (fault == FileFault::kDelete) {
     WALRUS_TRY(disk.remove(path));
-    return disk.sync_directory(path.substr(0, path.rfind('/')));
+    (void)disk.sync_directory(path.substr(0, path.rfind('/')));
+    return {};
   }
   WALRUS_ASSIGN(const auto file, disk.open(path, {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr));
   WALRUS_ASSIGN(const std::uint64_t size, file->size());
@@ -31,7 +32,8 @@ inline Status damage_at(io::SimDisk& disk, const std::string& path, FileFault fa
   if (fault == FileFault::kBadSector) disk.add_bad_sector(path, at);
   if (fault == FileFault::kZero) WALRUS_TRY(file->write(block, std::string(std::min(kBlock, size - block), '\0')));
   if (fault == FileFault::kTruncate) WALRUS_TRY(file->truncate(at % 2 == 0 ? at : block));
-  return file->sync();
+  (void)file->sync();
+  return {};
 }
 
 /// Damages a random place in the part of the file that is in use. `older` is the content for kOlderCopy.

@@ -231,5 +231,18 @@ INSTANTIATE_TEST_SUITE_P(
 INSTANTIATE_TEST_SUITE_P(SecondSnapshot, OneBadFile, testing::Values(std::tuple("lone", "second_snapshot")),
                          [](const auto&) { return "lone"; });
 
+TEST(FileFaults, DamageCountsAlthoughItsSyncFails) {
+  io::SimWorld world(1);
+  io::SimDisk disk(world);
+  ASSERT_TRUE(disk.make_directories(kNodeDirectory));
+  const std::string path = kNodeDirectory + "/file";
+  ASSERT_TRUE(disk.replace_file(path, "content"));
+  disk.fail_nth(io::SimDisk::Operation::kSync, 1);
+  EXPECT_TRUE(damage_at(disk, path, FileFault::kTruncate, 2));
+  disk.fail_nth(io::SimDisk::Operation::kSyncDirectory, 1);
+  EXPECT_TRUE(damage_at(disk, path, FileFault::kDelete, 0));
+  EXPECT_FALSE(disk.exists(path).value());
+}
+
 }  // namespace
 }  // namespace walrus::sim
