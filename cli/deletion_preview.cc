@@ -130,10 +130,10 @@ std::string with_fixed_end(client::Connection& connection, const std::string& re
   return fmt::format("TRIM {} {}", protocol::take_word(words), preview.at("before").dump());
 }
 
-CountedTopic::CountedTopic(client::Connection& connection, std::string name)
+CountedTopic::CountedTopic(client::Connection& connection, std::string name, const PreviewOptions& options)
     : connection_(connection),
       name_(std::move(name)),
-      id_(name_.empty() || ::isatty(STDIN_FILENO) == 0 ? "" : read_id()) {}
+      id_(name_.empty() || options.yes || options.dry_run || ::isatty(STDIN_FILENO) == 0 ? "" : read_id()) {}
 
 std::string CountedTopic::read_id() const {
   const auto topic = ask_json(connection_, "DESCRIBE " + name_);
@@ -159,7 +159,7 @@ std::optional<ExitStatus> confirm_deletions(client::Connection& connection, cons
     return printed;
   }
   if (options.yes) return std::nullopt;
-  const CountedTopic counted(connection, topic);
+  const CountedTopic counted(connection, topic, options);
   // A script is told, but not asked: those written for earlier versions do not give --yes.
   if (!announce_deletions(connection, request) || !is_interactive()) return std::nullopt;
   if (!agrees_to(connection, "Go on")) return report(ExitStatus::kRefused, "nothing was changed");

@@ -40,7 +40,7 @@ std::string with_fixed_end(client::Connection& connection, const std::string& re
 /// preview.
 class CountedTopic {
  public:
-  CountedTopic(client::Connection& connection, std::string name);
+  CountedTopic(client::Connection& connection, std::string name, const PreviewOptions& options);
 
   /// True, with a message, if the topic was deleted and created again since.
   bool is_replaced() const;
@@ -50,7 +50,7 @@ class CountedTopic {
 
   client::Connection& connection_;
   const std::string name_;
-  const std::string id_;  // empty if it is unknown, or if nobody can be asked
+  const std::string id_;  // empty if it is unknown, or if nobody is asked
 };
 
 /// Nothing if `request` is to be sent; otherwise the status with which the command ends. Only a terminal is asked, so

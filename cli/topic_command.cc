@@ -127,7 +127,7 @@ ExitStatus remove(client::Connection& connection, const TopicCommandOptions& opt
       return report(described.error(), RequestKind::kOther, options.topic);
     }
   }
-  const CountedTopic counted(connection, options.topic);
+  const CountedTopic counted(connection, options.topic, options.preview);
   if (!is_confirmed(connection, options, request)) {
     return report(ExitStatus::kUsage, "nothing was deleted: say --yes when it is meant");
   }

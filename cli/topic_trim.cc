@@ -133,7 +133,7 @@ ExitStatus trim_as_counted(client::Connection& connection, const TopicCommandOpt
 }
 
 ExitStatus trim_exactly(client::Connection& connection, const TopicCommandOptions& options) {
-  const CountedTopic topic(connection, options.topic);
+  const CountedTopic topic(connection, options.topic, options.preview);
   auto listed = get_all_pages(connection, api_path({"topics", options.topic, "partitions"}), "partitions");
   if (!listed) return report(listed.error(), RequestKind::kOther, options.topic);
   OrderedJson partitions = listed->at("partitions");
