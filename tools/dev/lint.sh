@@ -1,26 +1,10 @@
 # shellcheck shell=bash
 # ./dev lint [--text | file…]: the checks of text; then clang-tidy and missing includes, of all sources or of the given files.
 
-python_files() { { git ls-files '*.py' && git grep -l '^#!.*python3$'; } | sort -u; }
+# shellcheck source=tools/dev/console.sh
+source "$ROOT/tools/dev/console.sh"
 
-lint_scripts() {
-  local failed=0
-  git grep -lE '^(#!.*bash|#!/bin/sh|# shellcheck shell=bash)$' | xargs shellcheck --severity=warning || failed=1
-  python_files | xargs flake8 --max-line-length=140 || failed=1
-  python_files | grep -v '^tests/' | xargs mypy --cache-dir "$BUILD_ROOT/mypy" || failed=1
-  return $failed
-}
-
-# Debian's eslint cannot parse TypeScript, ?. or ??, so it reads what esbuild makes of each file.
-lint_console() (
-  local stripped=$BUILD_ROOT/console-lint
-  cd "$ROOT/console" && rm -rf "$stripped" && ./api/generate_types.py && tsc --project . || return 1
-  find . \( -name '*.ts' -o -name '*.tsx' \) ! -name '*.d.ts' -print0 |
-    xargs -0 esbuild --jsx=automatic --target=es2020 --supported:optional-chain=false --supported:nullish-coalescing=false \
-      --log-level=error --tsconfig=tsconfig.base.json --outdir="$stripped" || return 1
-  cd "$stripped" && NODE_PATH=/usr/share/nodejs eslint --no-eslintrc --config "$ROOT/console/eslintrc.json" \
-    --resolve-plugins-relative-to /usr/share/nodejs --format unix --max-warnings 0 .
-)
+lint_shell() { git grep -lE '^(#!.*bash|#!/bin/sh|# shellcheck shell=bash)$' | xargs shellcheck --severity=warning; }
 
 lint_text() {
   local failed=0 check
@@ -29,7 +13,8 @@ lint_text() {
     # shellcheck disable=SC2086  # a command with its argument
     "$ROOT"/tools/$check || failed=1
   done
-  lint_scripts || failed=1
+  lint_shell || failed=1
+  lint_python || failed=1
   lint_console || failed=1
   [ $failed -eq 0 ] || fail "lint: see the lines above" "the rules: docs/ARCHITECTURE.md, CONTRIBUTING.md"
 }
