@@ -36,13 +36,13 @@ function(walrus_command_test name)
   walrus_register_test("${ARG_NEEDS}" ${name} "")
 endfunction()
 
-# Declares each NAME_test.py of the current folder as FOLDER.NAME_test. They run with Debian's Python, which has kafka-python.
+# Declares each NAME_test.py of the current folder as FOLDER.NAME_test.
 function(walrus_python_tests)
   get_filename_component(folder ${CMAKE_CURRENT_SOURCE_DIR} NAME)
   file(GLOB scripts CONFIGURE_DEPENDS *_test.py)
   foreach(script ${scripts})
     get_filename_component(name ${script} NAME_WE)
-    walrus_command_test(${folder}.${name} COMMAND /usr/bin/python3 -B -m unittest --verbose ${name} NEEDS walrusd walrus-cli
+    walrus_command_test(${folder}.${name} COMMAND python3 -B -m unittest --verbose ${name} NEEDS walrusd walrus-cli
       PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} TIMEOUT 600 COST 10 LABELS process ENVIRONMENT
       "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness:${PROJECT_SOURCE_DIR}/tests/differential;WALRUSD=$<TARGET_FILE:walrusd>;WALRUS_CLI=$<TARGET_FILE:walrus-cli>")
   endforeach()

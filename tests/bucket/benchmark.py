@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """benchmark.py WALRUSD [SCALE]: one node with one shard, and Kafka batches of 1,000 records of 1,000 bytes.
 
 The last part needs the right to mount a tmpfs, which it does in a private mount namespace.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Sends the same requests to walrusd and to Apache Kafka, and compares the answers; called by `./dev ecosystem --differ`."""
 
 import argparse

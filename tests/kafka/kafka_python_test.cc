@@ -8,7 +8,7 @@ using KafkaPython = KafkaNode;
 
 TEST_F(KafkaPython, ProducesAndConsumes) {
   const Finished finished =
-      run({"/usr/bin/python3", WALRUS_KAFKA_TESTS "/produce_and_consume.py", std::to_string(kafka_port_)});
+      run({"/usr/bin/env", "python3", WALRUS_KAFKA_TESTS "/produce_and_consume.py", std::to_string(kafka_port_)});
   EXPECT_EQ(finished.ended.code, 0) << finished.output << finished.errors;
 }
 

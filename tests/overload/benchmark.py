@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """./dev bench overload: goodput against load, on three nodes whose disks, processors or links are full, beside Apache Kafka.
 docs/internals/benchmarks.md has the method."""
 import argparse

@@ -55,8 +55,8 @@ TEST_F(KafkaLogins, AreNotNeededWithACertificate) {
 TEST_F(KafkaLogins, ServeKafkaPython) {
   for (const std::string mechanism : {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"}) {
     const std::string program = WALRUS_SECURITY_TESTS "/log_in.py";
-    const Finished finished =
-        run({"/usr/bin/python3", program, std::to_string(kafka_port_), certificates_.certificate("ca"), mechanism});
+    const Finished finished = run(
+        {"/usr/bin/env", "python3", program, std::to_string(kafka_port_), certificates_.certificate("ca"), mechanism});
     EXPECT_EQ(finished.ended.code, 0) << mechanism << "\n" << finished.output << finished.errors;
   }
 }

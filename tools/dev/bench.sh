@@ -93,7 +93,7 @@ run_on_network() {
     if [ "$1" = dev ]; then paths+=("$(program dev "$each")"); else paths+=("$(bench_program "$each")"); fi
   done
   PYTHONPATH="$ROOT/tools/dev:$ROOT/bench/scripts:$ROOT/tests/links:$ROOT/tests/harness:$ROOT/tests/differential:$ROOT/tests/overload" \
-    /usr/bin/python3 -B "$ROOT/tests/$2" "${@:3}" --directory "$BUILD_ROOT" --programs "${paths[@]}"
+    python3 -B "$ROOT/tests/$2" "${@:3}" --directory "$BUILD_ROOT" --programs "${paths[@]}"
 }
 bench_overload() { run_on_network release overload/benchmark.py "$@"; }
 bench_memory() { run_on_network release memory/limited/run.py "$@"; }

@@ -153,8 +153,8 @@ CLIENTS = {
     "from-kafka": Client("from-kafka", f"{PYTHON} from_kafka.py", patience=1800),
     "from-kafka-2.8": Client("kafka-2.8", f"{PYTHON} from_old_kafka.py"),
     "from-kafka-3.9": Client("kafka-3.9", f"{PYTHON} from_old_kafka.py"),
-    "oauth": Client("oauth", "/usr/bin/python3 -B run.py", variants=("provider", "kafka")),
-    "keycloak": Client("keycloak", "/usr/bin/python3 -B run.py", variants=("keycloak",), patience=900),
+    "oauth": Client("oauth", "python3 -B run.py", variants=("provider", "kafka")),
+    "keycloak": Client("keycloak", "python3 -B run.py", variants=("keycloak",), patience=900),
     "mirror-maker": Client("mirror", "python3 move.py", beside_kafka=True),
 }
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """./dev bench memory: three nodes with little memory and slow volumes take many loads at once, through a kill and a repair.
 docs/internals/benchmarks.md has the method."""
 import argparse
