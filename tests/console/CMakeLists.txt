@@ -1,4 +1,4 @@
-# The console in Chromium, against real nodes. With Debian's Python, which has Selenium.
+# The console in Chromium, against real nodes.
 if(DEFINED WALRUS_CONSOLE AND NOT WALRUS_CONSOLE)
   return()
 endif()

@@ -1,5 +1,4 @@
 # The manual against the real programs: the tutorial runs, and the reference lists what the code has.
-# With Debian's Python, which has kafka-python.
 foreach(name tutorial reference)
   walrus_command_test(docs.${name} COMMAND python3 -B -m unittest --verbose ${name}_test NEEDS walrusd walrus-cli
     PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} TIMEOUT 300 COST 10 LABELS process ENVIRONMENT

@@ -1,4 +1,4 @@
-# Mirrors between real nodes. With Debian's Python, which has kafka-python.
+# Mirrors between real nodes.
 file(GLOB scripts CONFIGURE_DEPENDS *_test.py)
 foreach(script ${scripts})
   get_filename_component(name ${script} NAME_WE)
