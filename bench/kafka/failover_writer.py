@@ -9,7 +9,7 @@ import select
 import sys
 import time
 
-from confluent_kafka import Producer  # type: ignore
+from confluent_kafka import Producer
 
 TOPIC = "measured"
 VALUE = os.urandom(1024)

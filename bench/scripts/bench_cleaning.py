@@ -3,7 +3,7 @@ import contextlib
 import json
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Generator
 
 from launch.clusters import kafka_port, proc_sum
 from launch.servers import Server, Trouble
@@ -43,7 +43,7 @@ class Cleaning:
 
 
 @contextlib.contextmanager
-def cleaning(program: str, node: Server, records: int, writer_seconds: float = 0) -> Iterator[Cleaning]:
+def cleaning(program: str, node: Server, records: int, writer_seconds: float = 0) -> Generator[Cleaning]:
     """Starts to fill a new topic. The writer is then measured alone for `writer_seconds`."""
     with subprocess.Popen([program, f"-addr=127.0.0.1:{kafka_port([node])}", f"-clean={records}", f"-for={writer_seconds}s"], text=True,
                           bufsize=1, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as client:

@@ -3,7 +3,7 @@ import contextlib
 import os
 import pathlib
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Generator
 
 from launch.servers import Server, Trouble
 
@@ -23,7 +23,7 @@ def disk_of(folder: str) -> str:
 
 
 @contextlib.contextmanager
-def capped_disk(node: Server) -> Iterator[None]:
+def capped_disk(node: Server) -> Generator[None]:
     """Version 1 of cgroups does not limit what the kernel writes back from the page cache."""
     root = pathlib.Path("/sys/fs/cgroup")
     is_version_1 = (root / "blkio").is_dir()

@@ -8,7 +8,7 @@ import statistics
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterator, Sequence
 from typing import NamedTuple
 
 from bench_raw_reader import read_topic
@@ -145,7 +145,7 @@ def make_certificate(folder: str) -> pathlib.Path:
 
 @contextlib.contextmanager
 def contenders(folder: str, programs: Programs, jars: pathlib.Path, against: pathlib.Path | None, count: int,
-               certificate: pathlib.Path) -> Iterator[dict[str, Contender]]:
+               certificate: pathlib.Path) -> Generator[dict[str, Contender]]:
     """Single nodes also take clients with TLS."""
     with contextlib.ExitStack() as stack:
         def walrus(its_programs: Programs) -> Contender:

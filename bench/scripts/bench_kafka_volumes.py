@@ -7,7 +7,7 @@ import statistics
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Sequence
 
 from bench_background import command
 from bench_cleaning import cleaning
@@ -52,7 +52,7 @@ class Loads:
         self.bulk, self.probe = self.cluster.create("bulk", 12), [self.cluster.create("probe", 1), *PROBE]
 
     @contextlib.contextmanager
-    def preparing(self, running: Cluster | None = None) -> Iterator[None]:
+    def preparing(self, running: Cluster | None = None) -> Generator[None]:
         with contextlib.ExitStack() as stack:
             for volume in self.volumes:
                 stack.enter_context(volume.unlimited())

@@ -14,7 +14,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Generator
 
 from apache_kafka import LIBRARIES, ApacheKafka, fetch_jars
 from launch.clusters import WalrusNode, walrus_nodes
@@ -52,7 +52,7 @@ def copied(node: WalrusNode) -> int:
 
 
 @contextlib.contextmanager
-def copying(kafka: ApacheKafka, node: WalrusNode, jars: pathlib.Path | None) -> Iterator[int]:
+def copying(kafka: ApacheKafka, node: WalrusNode, jars: pathlib.Path | None) -> Generator[int]:
     """With MirrorMaker if its jars are given. Yields the id of the process that copies."""
     if jars is None:
         reply = ask(node.port, f"MIRROR ADD old source=127.0.0.1:{kafka.port} topics=backlog")

@@ -14,7 +14,7 @@ import tempfile
 import time
 import unittest.mock
 import urllib.request
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Sequence
 
 import kafka_bursts as kafka
 from launch.clusters import WalrusNode, proc_sum, processor_seconds
@@ -99,7 +99,7 @@ def write_times(node: WalrusNode) -> list[float]:
 
 
 @contextlib.contextmanager
-def three_nodes(folder: str, programs: Programs) -> Iterator[list[WalrusNode]]:
+def three_nodes(folder: str, programs: Programs) -> Generator[list[WalrusNode]]:
     """Only the first is started."""
     ports, bucket = free_ports(12), tempfile.mkdtemp(dir=folder)
     nodes = [WalrusNode(folder, programs, index + 1, ports[index::3]) for index in range(3)]

@@ -17,9 +17,9 @@ import types
 from kafka.protocol.fetch import FetchRequest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "harness"))
-from kafka_port import KafkaPort, batch  # noqa: E402
-from nodes import Client, Node, until  # noqa: E402
-from servers import MemoryS3, Server  # noqa: E402
+from kafka_port import KafkaPort, batch
+from nodes import Client, Node, until
+from servers import MemoryS3, Server
 
 WALRUSD, SCALE = pathlib.Path(sys.argv[1]).resolve(), float(sys.argv[2]) if len(sys.argv) > 2 else 1
 MB, DISK_MB = int(300 * SCALE), 300

@@ -10,7 +10,7 @@ import subprocess
 import sys
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tools/dev"))
-from launch import servers  # noqa: E402
+from launch import servers
 
 Trouble, hold_port = servers.Trouble, servers.hold_port
 until = functools.partial(servers.until, seconds=90)

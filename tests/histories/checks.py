@@ -1,6 +1,4 @@
 """What applications must never see. Each check yields a sentence for each violation in a finished history. Pure."""
-from __future__ import annotations
-
 import bisect
 import re
 from collections import Counter, defaultdict

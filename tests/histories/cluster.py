@@ -1,6 +1,4 @@
 """The cluster of walrus-nemesis, with the topics and the groups of a run."""
-from __future__ import annotations
-
 import json
 import pathlib
 import select

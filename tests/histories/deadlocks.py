@@ -3,8 +3,6 @@
 Each librdkafka client has a thread named `rdk:main`, which wakes up at least once a second whatever the nodes do. If it does not, it
 waits for a lock of the client: https://github.com/confluentinc/librdkafka/issues/5476.
 """
-from __future__ import annotations
-
 import contextlib
 import pathlib
 import time

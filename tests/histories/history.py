@@ -1,6 +1,4 @@
 """The events of a run (README.md), indexed for the checks."""
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 from typing import Any

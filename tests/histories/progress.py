@@ -1,6 +1,4 @@
 """What must happen in a run. Each check yields a sentence for each thing that has not happened yet; the runner waits for them. Pure."""
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from history import EVENTS, FINAL_READERS, PARTITIONS, ROLES, TABLE, WRITERS, History, partition_of, sees_aborted, session_of

@@ -1,7 +1,5 @@
 #!/usr/bin/env python3
 """Runs the applications of README.md on a cluster under faults, and checks their history; called by `./dev chaos`."""
-from __future__ import annotations
-
 import argparse
 import contextlib
 import itertools

@@ -3,8 +3,6 @@
 
 A client whose tools or packages are missing is skipped, and the run says so at its end.
 """
-from __future__ import annotations
-
 import argparse
 import contextlib
 import functools

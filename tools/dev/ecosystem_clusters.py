@@ -6,7 +6,7 @@ import pathlib
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator
 from dataclasses import dataclass
 
 import apache_kafka
@@ -137,7 +137,7 @@ Cluster = KafkaNode | WalrusCluster
 
 
 @contextlib.contextmanager
-def running(cluster: Cluster, keep: Callable[[], bool]) -> Iterator[str]:
+def running(cluster: Cluster, keep: Callable[[], bool]) -> Generator[str]:
     """The addresses of the started cluster. Its data and logs stay after an exception, or if `keep` says so at the end."""
     kept = True
     try:

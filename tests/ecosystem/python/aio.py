@@ -6,7 +6,7 @@ import os
 import ssl
 import time
 import unittest
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncGenerator, Callable
 from typing import Any
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, ConsumerRecord, TopicPartition
@@ -30,7 +30,7 @@ async def eventually(what: str, is_true: Callable[[], bool]) -> None:
 
 
 @contextlib.asynccontextmanager
-async def administrator() -> AsyncIterator[AIOKafkaAdminClient]:
+async def administrator() -> AsyncGenerator[AIOKafkaAdminClient]:
     admin = AIOKafkaAdminClient(**SERVER)
     await admin.start()
     try:

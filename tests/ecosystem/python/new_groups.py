@@ -6,7 +6,7 @@ from checks import PATIENCE
 from cluster import SERVER, admin, create
 from confluent_kafka import Consumer, ConsumerGroupType, Producer, TopicPartition
 
-members: list["Member"] = []
+members: list[Member] = []
 
 
 class Member:

@@ -6,20 +6,19 @@ import os
 import pathlib
 import subprocess
 import uuid
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any, TypeVar
+from typing import Any
 
 from apache_kafka import ApacheKafka
 from launch.servers import Programs, Server, Walrus, ask, free_ports, until
 
-Node = TypeVar("Node", bound=Server)
 Parents = str | Sequence[str]  # the folder in which the nodes make theirs, or one for each node
 Relay = Callable[[dict[int, int]], None]  # starts to pass connections on, from each port to its target
 
 
 @contextlib.contextmanager
-def running(nodes: list[Node]) -> Iterator[list[Node]]:
+def running[Node: Server](nodes: list[Node]) -> Generator[list[Node]]:
     try:
         with ThreadPoolExecutor() as pool:
             list(pool.map(Server.start, nodes))
@@ -58,7 +57,7 @@ def parent_of(parents: Parents, index: int) -> str:
 
 @contextlib.contextmanager
 def walrus_nodes(parents: Parents, programs: Programs, count: int, flags: Sequence[str] = (),
-                 relay: Relay | None = None) -> Iterator[list[WalrusNode]]:
+                 relay: Relay | None = None) -> Generator[list[WalrusNode]]:
     ports = free_ports(5 * count)
     nodes = [WalrusNode(parent_of(parents, index), programs, index + 1, ports[index:4 * count:count]) for index in range(count)]
     for node, relayed in zip(nodes, ports[4 * count:]):

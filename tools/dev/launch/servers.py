@@ -7,14 +7,13 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Callable
-from typing import Self, TypeVar
+from typing import Self
 
 PATIENCE = 60  # seconds for a server to start
 MAX_HELD_PORTS = 128
 HELD_PORTS: list[socket.socket] = []
 
 Programs = dict[str, str]  # the path of each, by its name
-Found = TypeVar("Found")
 
 
 class Trouble(Exception):
@@ -30,7 +29,7 @@ def own_cgroup(controller: str) -> pathlib.Path:
     raise Trouble(f"a {controller} limit needs cgroups of version 1")
 
 
-def until(condition: Callable[[], Found], what: str, seconds: float = 120) -> Found:
+def until[Found](condition: Callable[[], Found], what: str, seconds: float = 120) -> Found:
     """Returns the first value of `condition` that is true."""
     deadline = time.monotonic() + seconds
     while not (found := condition()):

@@ -5,7 +5,7 @@ import pathlib
 import signal
 import subprocess
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Generator
 from typing import NamedTuple
 
 from launch.servers import Trouble, until
@@ -41,7 +41,7 @@ class Volume:
         return Counts(read_bytes=512 * fields[2], written_bytes=512 * fields[6], operations=fields[0] + fields[4])
 
     @contextlib.contextmanager
-    def unlimited(self) -> Iterator[None]:
+    def unlimited(self) -> Generator[None]:
         self.emulator.send_signal(signal.SIGUSR1)
         try:
             yield
@@ -66,7 +66,7 @@ def override(stack: contextlib.ExitStack, setting: pathlib.Path, value: str | in
 
 
 @contextlib.contextmanager
-def emulated_volume(program: str, parent: str, bytes_per_second: int | None = None) -> Iterator[Volume]:
+def emulated_volume(program: str, parent: str, bytes_per_second: int | None = None) -> Generator[Volume]:
     with contextlib.ExitStack() as stack:
         folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir=parent, prefix="volume-")))
         image, path = folder / "image", folder / "mount"
