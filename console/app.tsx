@@ -1,5 +1,5 @@
 // The frame of every page: the top bar, the login, and which page the URL names.
-import { Component, FormEvent, ReactNode, useEffect, useMemo, useState } from "react";
+import { Component, ReactNode, SubmitEvent, useEffect, useMemo, useState } from "react";
 import { api, hasToken, send, setToken } from "./api/client";
 import { takeExpiry } from "./api/sign_on";
 import { SessionContext } from "./api/session";
@@ -63,7 +63,7 @@ function focusSearch(event: KeyboardEvent): void {
 
 function Search() {
   const [text, setText] = useState("");
-  const submit = (event: FormEvent) => {
+  const submit = (event: SubmitEvent) => {
     event.preventDefault();
     go(href(["topics"], { q: text }));
     setText("");
@@ -84,7 +84,7 @@ function User({ login }: { login: Login }) {
 
 export function App({ signOnError }: { signOnError?: Error }) {
   const { path } = useRoute();
-  const { data: login, error, loadedMs } = useResource<Login>(api(["login"]));
+  const { data: login, error, loadedMs, failedMs } = useResource<Login>(api(["login"]));
   const needsLogin = login?.needs_login ?? error?.status === 401;
   const cluster = useResource<Cluster>(login && !needsLogin ? api(["cluster"]) : null, login?.may_describe_cluster ? POLL_MS : 0);
   const session = useMemo(() => ({
@@ -103,7 +103,7 @@ export function App({ signOnError }: { signOnError?: Error }) {
   if (needsLogin || path[0] === "login") {
     return <LoginPage cluster={session.clusterName} signOn={login?.single_sign_on} signOnError={signOnError} done={() => path[0] === "login" && go("#/")} />;
   }
-  const silence = login && loadedMs && `Node ${login.node_id} has not answered for ${plain(seconds(Math.round((Date.now() - loadedMs) / 1000)))}.`;
+  const silence = login && loadedMs && failedMs && `Node ${login.node_id} has not answered for ${plain(seconds(Math.round((failedMs - loadedMs) / 1000)))}.`;
   return (
     <SessionContext.Provider value={session}>
       <header className="top">

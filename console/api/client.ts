@@ -66,7 +66,7 @@ async function errorOf(response: Response): Promise<ApiError> {
 }
 
 /** Throws an ApiError unless the node answers with success. */
-export async function request(url: string, init: RequestInit & { headers?: Record<string, string> } = {}): Promise<Response> {
+export async function request(url: string, init: Omit<RequestInit, "headers"> & { headers?: Record<string, string> } = {}): Promise<Response> {
   const sent = token;
   const headers = { ...init.headers, "X-Requested-With": "console", ...(sent === null ? {} : { Authorization: `Bearer ${sent}` }) };
   const response = await fetch(url, { ...init, headers, cache: "no-store" }).catch(() => {

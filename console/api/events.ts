@@ -9,7 +9,7 @@ interface Listener {
   failure: (error?: ApiError) => void;
 }
 
-async function* blocksOf(body: ReadableStream<Uint8Array>): AsyncGenerator<string, void, undefined> {
+async function* blocksOf(body: ReadableStream<BufferSource>): AsyncGenerator<string, void, undefined> {
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   let pending = "";
   for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {

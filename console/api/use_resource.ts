@@ -8,6 +8,8 @@ export interface Resource<T> {
   error?: ApiError;
   /** When `data` came. */
   loadedMs?: number;
+  /** When `error` came. */
+  failedMs?: number;
   /** Whether the answer or error is for the present URL. */
   isCurrent: boolean;
 }
@@ -42,7 +44,8 @@ export function useResource<T>(url: string | null, everyMs = POLL_MS): Resource<
         const isRefused = error.status >= 400 && error.status < 500;
         if (running !== own) return;
         if (!isRefused) pauseMs = RETRY_MS;
-        setState((old) => ({ ...(isRefused || old.url !== url ? {} : old), url, error }));
+        const failedMs = Date.now();
+        setState((old) => ({ ...(isRefused || old.url !== url ? {} : old), url, error, failedMs }));
       }
       if (running !== own) return;
       clearTimeout(timer);

@@ -40,7 +40,8 @@ function scalar(type: string, value: WireValue): Tree {
   if (typeof value === "bigint") {
     if (type === "bool") return literal(value !== 0n);
     if (type.startsWith("sint")) return literal((value >> 1n) ^ -(value & 1n));
-    return literal((type.startsWith("u") ? BigInt.asUintN : BigInt.asIntN)(type.endsWith("32") ? 32 : 64, value));
+    const bits = type.endsWith("32") ? 32 : 64;
+    return literal(type.startsWith("u") ? BigInt.asUintN(bits, value) : BigInt.asIntN(bits, value));
   }
   const view = new DataView(value.buffer, value.byteOffset, value.length);
   switch (type) {

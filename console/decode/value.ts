@@ -67,5 +67,5 @@ export function decode(bytes: Uint8Array, schemas: Schemas): Decoded {
   } catch {
     // It is shown as text or hex.
   }
-  return { note: schema && `It may begin with the id ${id} of a schema: ${schema}` };
+  return { note: typeof schema === "string" ? `It may begin with the id ${id} of a schema: ${schema}` : undefined };
 }

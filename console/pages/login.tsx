@@ -1,4 +1,4 @@
-import { FormEvent, useEffect, useState } from "react";
+import { SubmitEvent, useEffect, useState } from "react";
 import { api, send, setToken } from "../api/client";
 import { beginSignOn, otherConsole, takeExpiry } from "../api/sign_on";
 import { Login } from "../api/types";
@@ -24,7 +24,7 @@ interface Props {
 export function LoginPage({ cluster, signOn, signOnError, done }: Props) {
   const [body, bind] = useFields({ user: "", password: "" });
   const [error, setError] = useState(signOnError);
-  const submit = async (event: FormEvent) => {
+  const submit = async (event: SubmitEvent) => {
     event.preventDefault();
     try {
       setToken((await send<{ token: string }>({ method: "POST", url: api(["login"]), body })).token);

@@ -1,5 +1,5 @@
 // A button that opens a dialog, which changes something and shows how walrus-cli and curl would do the same.
-import { ChangeEvent, FormEvent, ReactNode, useEffect, useRef, useState } from "react";
+import { ChangeEvent, ReactNode, SubmitEvent, useEffect, useRef, useState } from "react";
 import { createPortal } from "react-dom";
 import { Call, contentType, refresh, send } from "../api/client";
 import { Session, useSession } from "../api/session";
@@ -61,7 +61,7 @@ export function Dialog<Answer>({ title, verb, call, cli, confirmLosses, disabled
     dialog?.addEventListener("close", close);
     return () => dialog?.removeEventListener("close", close);
   }, [close]);
-  const submit = async (event: FormEvent) => {
+  const submit = async (event: SubmitEvent) => {
     event.preventDefault();
     setBusy(true);
     try {

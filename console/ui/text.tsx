@@ -10,12 +10,11 @@ const escapeOf = (character: string): string => NAMED[character] ?? `\\u{${chara
 /** What a user wrote. Control and direction characters are shown escaped, so that they cannot disguise it. */
 export function UserText({ text, lines = false }: { text: string; lines?: boolean }) {
   const parts = text.split(INVISIBLE);
-  const isMarked = parts.length <= 2 * MAX_MARKED_ESCAPES;
-  const shown = parts.map((part, index) => {
-    if (index % 2 === 0 || (lines && (part === "\n" || part === "\t"))) return part;
-    return isMarked ? <span key={index} className="escape">{escapeOf(part)}</span> : escapeOf(part);
-  });
-  return <bdi className="mono">{isMarked ? shown : shown.join("")}</bdi>;
+  const isPlain = (part: string, index: number) => index % 2 === 0 || (lines && (part === "\n" || part === "\t"));
+  const shown = parts.length <= 2 * MAX_MARKED_ESCAPES
+    ? parts.map((part, index) => (isPlain(part, index) ? part : <span key={index} className="escape">{escapeOf(part)}</span>))
+    : parts.map((part, index) => (isPlain(part, index) ? part : escapeOf(part))).join("");
+  return <bdi className="mono">{shown}</bdi>;
 }
 
 export const Absent = ({ children }: { children: ReactNode }) => <span className="absent">{children}</span>;

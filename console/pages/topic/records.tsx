@@ -1,5 +1,5 @@
 // Browses, searches and follows the records of a topic. Reading here moves no group.
-import { FormEvent, useCallback, useRef } from "react";
+import { SubmitEvent, useCallback, useRef } from "react";
 import { api, refresh } from "../../api/client";
 import { useSession } from "../../api/session";
 import type { RecordPage, Topic } from "../../api/types";
@@ -25,7 +25,7 @@ function Filters({ topic, query, partition }: { topic: Topic; query: Route["quer
   // What the page itself put there may be a cursor, such as 10:25.
   const from = () => (fields.from === query.from ? fields.from : absolutePosition(fields.from));
   const show = (changes: Query) => go(topicHref(topic.name, { ...fields, from: from(), partition, ...changes }));
-  const submit = (event: FormEvent) => {
+  const submit = (event: SubmitEvent) => {
     event.preventDefault();
     const before = location.hash;
     show({});

@@ -20,7 +20,6 @@ export interface Tail {
 export function useTail(url: string | null, isPaused: () => boolean): Tail {
   const [shown, setShown] = useState<Tail>({});
   useEffect(() => {
-    setShown({});
     if (url === null) return undefined;
     let tail: Tail = {};
     let sinceRender = 0;
@@ -53,6 +52,7 @@ export function useTail(url: string | null, isPaused: () => boolean): Tail {
       running.abort();
       clearTimeout(rest);
       clearInterval(render);
+      setShown({});
     };
   }, [url, isPaused]);
   return shown;
