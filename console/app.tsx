@@ -94,7 +94,7 @@ export function App({ signOnError }: { signOnError?: Error }) {
     mayChange: login?.full_api ?? false,
     lacksAlterCluster: !login?.may_alter_cluster && "alter cluster",
   }), [login]);
-  const title = [session.clusterName, ...[...path].reverse(), "Walrus"].filter(Boolean).join(" · ");
+  const title = [session.clusterName, ...path.toReversed(), "Walrus"].filter(Boolean).join(" · ");
   useEffect(() => void (document.title = title), [title]);
   useEffect(() => {
     document.addEventListener("keydown", focusSearch);
@@ -105,7 +105,7 @@ export function App({ signOnError }: { signOnError?: Error }) {
   }
   const silence = login && loadedMs && failedMs && `Node ${login.node_id} has not answered for ${plain(seconds(Math.round((failedMs - loadedMs) / 1000)))}.`;
   return (
-    <SessionContext.Provider value={session}>
+    <SessionContext value={session}>
       <header className="top">
         <a className="brand" href="#/"><img src="console/icon.svg" alt="" width={22} height={22} />Walrus</a>
         <span className="cluster" title={`The cluster ${session.clusterName}`}><UserText text={session.clusterName} /></span>
@@ -127,6 +127,6 @@ export function App({ signOnError }: { signOnError?: Error }) {
       <main className={error ? "stale" : undefined}>
         {login && <Boundary key={JSON.stringify([path, session.user])}><Page cluster={cluster} login={login} /></Boundary>}
       </main>
-    </SessionContext.Provider>
+    </SessionContext>
   );
 }

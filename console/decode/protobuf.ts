@@ -133,7 +133,7 @@ class Decoder {
   /** The wire format does not say whether bytes are text, a message or neither. */
   private guess(wireType: number, value: WireValue, depth: number): Tree {
     if (typeof value === "bigint") return scalar("int64", value);
-    if (wireType !== DELIMITED) return literal("0x" + hexOf(value.slice().reverse(), ""));
+    if (wireType !== DELIMITED) return literal("0x" + hexOf(value.toReversed(), ""));
     const text = textOf(value);
     if (text !== undefined && !CONTROL.test(text) && !text.startsWith("\n")) return string(text);
     try {

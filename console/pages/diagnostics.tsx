@@ -111,7 +111,7 @@ export function DiagnosticsPage({ id }: { id: string }) {
             Memory: `${plain(bytes(data.limits.memory_bytes))} of ${plain(bytes(data.limits.granted_memory_bytes))}`,
           }} />
           <h2>Last lines of the log, the newest first</h2>
-          <pre className="log" tabIndex={0}>{[...data.log].reverse().map((line, index) => <div key={index}><UserText text={line.trimEnd()} /></div>)}</pre>
+          <pre className="log" tabIndex={0}>{data.log.toReversed().map((line, index) => <div key={index}><UserText text={line.trimEnd()} /></div>)}</pre>
           <h2>Settings</h2>
           <div className="configs">
             <Table label="Settings" rows={data.settings} id={(row) => `${row.name} ${row.value}`} columns={[

@@ -48,7 +48,7 @@ function DeadLetters({ group, topic }: { group: Group; topic: string }) {
         <Action label="Send back…" dialog={(close) => <SendBack group={group} chosen={chosen} done={done} close={close} />} />
       </div>
       {error?.status === 404 ? <div className="empty">No record has died.</div> : <Failure error={error} />}
-      <RecordTable topic={topic} records={data && [...data.records].reverse()} empty="No record has died."
+      <RecordTable topic={topic} records={data?.records.toReversed()} empty="No record has died."
         open={(record) => go(topicHref(topic, { record: recordId(record) }))}
         tick={({ offset }) => (
           <input type="checkbox" aria-label={`Choose ${offset}`} checked={ticked.includes(offset)} onChange={() => tick(offset)} />

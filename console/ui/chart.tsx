@@ -53,7 +53,7 @@ function Chart({ spec, times, at, point }: { spec: ChartSpec; times: Times; at?:
   // The newest point may not be complete yet.
   const read = (values: (number | null)[]) => (at === undefined ? values[last] ?? values[last - 1] : values[at]) ?? null;
   const labelled = spec.series.map((series) => ({ ...series, value: read(series.values), top: y(read(series.values) ?? 0) }));
-  [...labelled].sort((a, b) => b.top - a.top).reduce((below, label) => (label.top = Math.min(label.top, below - LINE)), Infinity);
+  labelled.toSorted((a, b) => b.top - a.top).reduce((below, label) => (label.top = Math.min(label.top, below - LINE)), Infinity);
   const tickMs = TICK_MINUTES.map((minutes) => minutes * 60_000).find((ms) => 4 * ms >= times.stepMs * last) ?? times.stepMs * last;
   const ticks = [0, 1, 2, 3].map((n) => (Math.ceil(times.startMs / tickMs) + n) * tickMs)
     .map((ms) => ({ ms, left: x((ms - times.startMs) / times.stepMs) })).filter(({ left }) => left > 16 && left < right);

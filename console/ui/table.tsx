@@ -47,7 +47,7 @@ export function Table<Row>({ label, columns: all, rows, id, open, chosen, sort, 
   if (rows.length === 0) return <div className="empty">{empty}</div>;
   const columns = all.filter((column): column is Column<Row> => column !== false);
   const isHeld = held && !isOrdered && rows.every((row) => held.has(id(row)));
-  const shown = isHeld ? [...rows].sort((a, b) => (held.get(id(a)) ?? 0) - (held.get(id(b)) ?? 0)) : rows;
+  const shown = isHeld ? rows.toSorted((a, b) => (held.get(id(a)) ?? 0) - (held.get(id(b)) ?? 0)) : rows;
   const classOf = (column: Column<Row>) => [column.number && "number", column.only].filter(Boolean).join(" ") || undefined;
   const click = (event: MouseEvent, row: Row) => {
     if (!(event.target as Element).closest("a, button, input") && getSelection()?.isCollapsed !== false) open?.(row);

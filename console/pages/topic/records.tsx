@@ -1,5 +1,5 @@
 // Browses, searches and follows the records of a topic. Reading here moves no group.
-import { SubmitEvent, useCallback, useRef } from "react";
+import { SubmitEvent, useRef } from "react";
 import { api, refresh } from "../../api/client";
 import { useSession } from "../../api/session";
 import type { RecordPage, Topic } from "../../api/types";
@@ -71,11 +71,11 @@ export function RecordsTab({ topic }: { topic: Topic }) {
   const pageUrl = read({ from: query.from ?? (isSearch ? "earliest" : -PAGE_ROWS), until: query.until });
   const { data: page, error, isCurrent } = useResource<RecordPage>(mayRead && !query.follow ? pageUrl : null, 0);
   const rows = useRef<HTMLDivElement>(null);
-  const isPaused = useCallback(() => scrollY > SCROLLED_PIXELS || Boolean(rows.current?.querySelector("tbody:hover")), []);
+  const isPaused = () => scrollY > SCROLLED_PIXELS || Boolean(rows.current?.querySelector("tbody:hover"));
   const tail = useTail(mayRead && query.follow ? read({ from: -PAGE_ROWS }) : null, isPaused);
   if (!mayRead) return <div className="empty">{mayChange ? needsAcl("read topic") : "This port shows no records: see --http-api"}</div>;
 
-  const records = query.follow ? tail.records : page && (isNewestFirst ? [...page.records].reverse() : page.records);
+  const records = query.follow ? tail.records : page && (isNewestFirst ? page.records.toReversed() : page.records);
   const link = (range: Query) => topicHref(topic.name, { ...filters, ...range });
   const turn = (range: Query) => {
     go(link({ ...range, order: isNewestFirst ? "newest" : "oldest" }));

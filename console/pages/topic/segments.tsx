@@ -36,7 +36,7 @@ function layoutOf({ segments, end }: SegmentList) {
 function Lanes({ topic, list }: { topic: string; list: SegmentList }) {
   const { widths, lefts, place } = layoutOf(list);
   const { segments } = list;
-  const groups = [...list.groups].sort((a, b) => a.offset - b.offset).slice(0, GROUPS_SHOWN);
+  const groups = list.groups.toSorted((a, b) => a.offset - b.offset).slice(0, GROUPS_SHOWN);
   return (
     <div className="lanes">
       {list.nodes.map(({ id, up }) => (
@@ -53,7 +53,7 @@ function Lanes({ topic, list }: { topic: string; list: SegmentList }) {
         </Fragment>
       ))}
       <span className="muted">Offset</span>
-      <div className="ends"><span>{segments[0]?.base_offset}</span><span>{segments[segments.length - 1]?.end_offset ?? list.end}</span></div>
+      <div className="ends"><span>{segments[0]?.base_offset}</span><span>{segments.at(-1)?.end_offset ?? list.end}</span></div>
       {groups.map((group, index) => {
         const at = place(group.offset);
         return (
@@ -102,7 +102,7 @@ function SegmentTable({ topic, list }: { topic: string; list: SegmentList }) {
   const link = (segment: Segment) => topicHref(topic, { partition: list.partition, from: Math.max(list.start, segment.base_offset) });
   const records = ({ base_offset, end_offset }: Segment) => (end_offset ?? list.end ?? base_offset) - base_offset;
   return (
-    <Table label="Segments" rows={[...list.segments].reverse()} id={(row) => String(row.segment_id)} open={(row) => go(link(row))} columns={[
+    <Table label="Segments" rows={list.segments.toReversed()} id={(row) => String(row.segment_id)} open={(row) => go(link(row))} columns={[
       { title: "Segment", cell: (row) => row.segment_id },
       { title: "State", cell: (row) => (row.lost ? <State tone="bad">lost</State> : row.bucket === "only" ? "in the bucket" : row.cleaned_id ? "cleaned" : row.state) },
       { title: "Leader", only: "wide", cell: (row) => `Node ${row.leader_node}` },

@@ -1,5 +1,5 @@
 // The newest records of a topic while they are written.
-import { useEffect, useState } from "react";
+import { useEffect, useEffectEvent, useState } from "react";
 import { listen } from "../../api/events";
 import type { LogRecord, RecordPage } from "../../api/types";
 import { PAGE_ROWS } from "../../ui/table";
@@ -16,9 +16,10 @@ export interface Tail {
   hasSkipped?: boolean;
 }
 
-/** `isPaused`: while it returns true, what is shown does not change. It must stay the same function. */
+/** `isPaused`: while it returns true, what is shown does not change. */
 export function useTail(url: string | null, isPaused: () => boolean): Tail {
   const [shown, setShown] = useState<Tail>({});
+  const isPausedNow = useEffectEvent(isPaused);
   useEffect(() => {
     if (url === null) return undefined;
     let tail: Tail = {};
@@ -46,7 +47,8 @@ export function useTail(url: string | null, isPaused: () => boolean): Tail {
     start();
     const render = setInterval(() => {
       sinceRender = 0;
-      setShown((old) => (old.records?.length && old.error === tail.error && isPaused() ? old : tail));
+      const holds = isPausedNow();
+      setShown((old) => (old.records?.length && old.error === tail.error && holds ? old : tail));
     }, RENDER_MS);
     return () => {
       running.abort();
@@ -54,6 +56,6 @@ export function useTail(url: string | null, isPaused: () => boolean): Tail {
       clearInterval(render);
       setShown({});
     };
-  }, [url, isPaused]);
+  }, [url]);
   return shown;
 }
