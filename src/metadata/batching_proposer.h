@@ -103,7 +103,7 @@ class BatchingProposer {
                         results.ParseFromString(applied->results) &&
                         std::cmp_equal(results.results_size(), batch.size());
     const ViewPtr view = metadata_.view();
-    for (int i = 0; Queued & one : batch) {
+    for (int i = 0; Queued& one : batch) {
       one.done(Kind::outcome(*view, one.change, applied, usable ? &results.results(i++) : nullptr));
     }
   }

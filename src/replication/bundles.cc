@@ -78,7 +78,7 @@ Status parse_reply(const Result<io::Message>& reply, std::size_t parts, ManyPart
 void complete_parts(const Result<io::Message>& reply, std::vector<ReplicateDone>& parts) {
   ManyParts<peer::BundleReply> header;
   const Status parsed = parse_reply(reply, parts.size(), header);
-  for (int index = 0; ReplicateDone & done : parts) {
+  for (int index = 0; ReplicateDone& done : parts) {
     done(parsed ? decode(header->parts(index++)) : fail(parsed.error()));
   }
 }

@@ -206,7 +206,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
 
   void on_admitted(const transactions::Coordinator::Tickets& tickets) {
     const std::shared_ptr<ProduceOrder> order = order_.lock();
-    for (std::size_t next = 0; Part & part : parts_) {
+    for (std::size_t next = 0; Part& part : parts_) {
       if (!part.batch->header().transactional()) continue;
       const Result<TransactionTicket>& ticket = tickets[next++];
       if (ticket) {

@@ -64,11 +64,13 @@ TEST(FailoverRules, CutReplicasOfSegmentsThatWereSealedMeanwhile) {
     bool needed;
   };
   for (const Row& row : {
-           Row{&open, 4, false, true},                                   // sealed since the view before
-           Row{&sealing, 9, true, true}, Row{&sealed, 4, false, false},  // only its holders have changed
-           Row{nullptr, 4, true, true},                                  // the newest cut may have been interrupted
-           Row{nullptr, 5, true, true}, Row{nullptr, 6, true, false},    // an older one was finished
-           Row{nullptr, 6, false, true},                                 // this node was away when it was sealed
+           Row{&open, 4, false, true},  // sealed since the view before
+           Row{&sealing, 9, true, true},
+           Row{&sealed, 4, false, false},  // only its holders have changed
+           Row{nullptr, 4, true, true},    // the newest cut may have been interrupted
+           Row{nullptr, 5, true, true},
+           Row{nullptr, 6, true, false},  // an older one was finished
+           Row{nullptr, 6, false, true},  // this node was away when it was sealed
        }) {
     EXPECT_EQ(needs_cut(sealed, row.earlier, SegmentId(row.newest), row.cut_begun), row.needed)
         << "newest segment " << row.newest << ", cut begun " << row.cut_begun;

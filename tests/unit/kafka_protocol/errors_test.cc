@@ -5,11 +5,11 @@
 namespace walrus::kafka {
 namespace {
 
-TEST(KafkaErrors, StandForEachOfOurs){
+TEST(KafkaErrors, StandForEachOfOurs) {
 #define WALRUS_HAS_KAFKA_ERROR(name, number, text)                      \
   EXPECT_NE(write_error(ErrorCode::name), KafkaError::kNone) << (text); \
   EXPECT_NE(read_error(ErrorCode::name), KafkaError::kNone) << (text);
-    WALRUS_ERRORS(WALRUS_HAS_KAFKA_ERROR)
+  WALRUS_ERRORS(WALRUS_HAS_KAFKA_ERROR)
 #undef WALRUS_HAS_KAFKA_ERROR
 }
 
