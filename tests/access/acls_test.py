@@ -9,7 +9,7 @@ import ssl
 import unittest
 
 from kafka.protocol.admin import CreateAclsRequest, DeleteAclsRequest, DescribeAclsRequest
-from kafka.protocol.fetch import FetchRequest
+from kafka.protocol.consumer import FetchRequest
 from kafka.protocol.metadata import MetadataRequest
 
 from kafka_port import batch
@@ -49,7 +49,7 @@ class SecuredCase(NodeCase):
 
     def grant(self, user, operation, permission=ALLOW, host="*", name="logs", pattern=LITERAL):
         acl = (TOPIC, name, pattern, f"User:{user}", host, operation, permission)
-        return self.root.call(CreateAclsRequest[1]([acl])).creation_responses[0][0]
+        return self.root.call(CreateAclsRequest[1]([acl])).results[0].error_code
 
 
 class Rights(SecuredCase):
@@ -237,7 +237,7 @@ class Rights(SecuredCase):
         reader.send(FetchRequest[4](-1, 30000, 1, 1 << 20, 0, [("logs", [(0, 0, 1 << 20)])]))
         self.grant("shop", READ, DENY)
         self.root.produce("logs", batch([b"secret"]))
-        _, error, *_, records = reader.receive().topics[0][1][0]
+        _, error, *_, records = reader.receive().responses[0].partitions[0]
         self.assertEqual((error, records or b""), (TOPIC_AUTHORIZATION_FAILED, b""))
 
     def test_require_login_keeps_a_right_of_all_users_from_anonymous_clients(self):
@@ -278,9 +278,9 @@ class LaggingNode(NodeCase):
         for number in range(5):
             acl = (TOPIC, f"topic{number}", LITERAL, "User:shop", "*", READ, ALLOW)
             self.freeze(nodes[2])
-            self.assertEqual(first.call(CreateAclsRequest[1]([acl])).creation_responses[0][0], 0)
+            self.assertEqual(first.call(CreateAclsRequest[1]([acl])).results[0].error_code, 0)
             lagging.send(DeleteAclsRequest[1]([acl]))
             nodes[2].process.send_signal(signal.SIGCONT)
-            error, _, deleted = lagging.receive().filter_responses[0]
+            error, _, deleted = lagging.receive().filter_results[0]
             self.assertEqual((error, len(deleted)), (0, 1))
             until(lambda: not first.call(DescribeAclsRequest[1](*acl)).resources, "the right is gone")

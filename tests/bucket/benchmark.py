@@ -14,7 +14,7 @@ import tempfile
 import time
 import types
 
-from kafka.protocol.fetch import FetchRequest
+from kafka.protocol.consumer import FetchRequest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "harness"))
 from kafka_port import KafkaPort, batch
@@ -62,7 +62,8 @@ def read(node, megabytes, limit=150):
     port, offset, began = KafkaPort(node), 0, time.monotonic()
     while offset < megabytes * 1000:
         assert time.monotonic() < began + limit, f"only {offset} records were read in time"
-        records = port.call(FetchRequest[4](-1, 500, 1, 1 << 24, 0, [("t", [(0, offset, 1 << 20)])])).topics[0][1][0][-1] or b""
+        response = port.call(FetchRequest[4](-1, 500, 1, 1 << 24, 0, [("t", [(0, offset, 1 << 20)])]))
+        records = response.responses[0].partitions[0].records or b""
         for at in range(0, len(records), len(BATCH)):
             assert int.from_bytes(records[at:at + 8]) == offset and records.startswith(BATCH[16:], at + 16)
             offset += 1000

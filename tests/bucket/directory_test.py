@@ -5,7 +5,7 @@ import shutil
 import subprocess
 
 import confluent_kafka
-from kafka.protocol.fetch import FetchRequest
+from kafka.protocol.consumer import FetchRequest
 
 from bucket_case import GOLDEN, OFTEN, DirectoryCase, http, kcat, put, slowly
 from node_case import WALRUSD
@@ -79,7 +79,7 @@ class DirectoryTest(DirectoryCase):
         self.again(first, "--restore-from", self.bucket, *OFTEN)
         self.expect_filled(first)
         old_epoch = self.kafka(first).call(FetchRequest[9](-1, 0, 1, 999, 0, 0, -1, [("t", [(0, 5, 25, 0, 999)])], []))
-        self.assertEqual(old_epoch.topics[0][1][0][1], 74, "FENCED_LEADER_EPOCH")
+        self.assertEqual(old_epoch.responses[0].partitions[0].error_code, 74, "FENCED_LEADER_EPOCH")
         for node in nodes[1:]:
             self.launch(node, *self.flags, first=first)
         for node in nodes:

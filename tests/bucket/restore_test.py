@@ -9,7 +9,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import confluent_kafka
 from bucket_case import DirectoryCase, kcat, put, slowly
-from kafka_port import DeleteRecords, KafkaPort
+from kafka.protocol.admin import DeleteRecordsRequest
+from kafka_port import KafkaPort
 from node_case import WALRUS_CLI
 from nodes import Client
 
@@ -355,7 +356,7 @@ class Restores(DirectoryCase):
 
         def delete_records(topic, partitions):
             count = len(list(self.bucket.glob("*/checkpoints/*")))
-            (_, answers), = port.call(DeleteRecords([(topic, [(index, -1) for index in range(partitions)])], 30000)).topics
+            (_, answers), = port.call(DeleteRecordsRequest[0]([(topic, [(index, -1) for index in range(partitions)])], 30000)).topics
             self.assertEqual(([error for _, _, error in answers], answers[-1][1]), ([0] * partitions, 3))
             return len(list(self.bucket.glob("*/checkpoints/*"))) - count
 

@@ -7,7 +7,7 @@ import shutil
 import subprocess
 import tomllib
 
-from kafka.admin import KafkaAdminClient, NewTopic
+from kafka.admin import KafkaAdminClient
 from node_case import ROOT_PASSWORD, WALRUS_CLI, WALRUSD, NodeCase
 from nodes import until
 
@@ -71,10 +71,10 @@ class ApplyTest(NodeCase):
         self.assertEqual(self.apply(first, FILE)[0], [("done", subject) for _, subject in planned])
         self.assertEqual([subject.split()[0] for _, subject in planned], ["ACL:", "topic", "topic", "the", "quota", "ACL:", "ACL:"])
         self.assertIn("nothing was changed", self.cli(first, "apply", "-f", "-", stdin=FILE))
-        admin = KafkaAdminClient(bootstrap_servers=f"127.0.0.1:{first.kafka_port}", security_protocol="SASL_PLAINTEXT", api_version=(2, 5),
+        admin = KafkaAdminClient(bootstrap_servers=f"127.0.0.1:{first.kafka_port}", security_protocol="SASL_PLAINTEXT",
                                  sasl_mechanism="SCRAM-SHA-256", sasl_plain_username="root", sasl_plain_password=ROOT_PASSWORD)
         self.addCleanup(admin.close)
-        admin.create_topics([NewTopic("of-kafka", 2, 1)])
+        admin.create_topics({"of-kafka": {"num_partitions": 2, "replication_factor": 1}})
         dumped = self.cli(first, "dump")
         self.assertEqual(tomllib.loads(dumped), self.dump(first))
         self.assertIn('config."retention.ms" = 604800000', dumped)

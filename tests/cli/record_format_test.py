@@ -11,7 +11,7 @@ import time
 
 from confluent_kafka import Producer
 from kafka.partitioner.default import murmur2
-from kafka.protocol.fetch import FetchRequest
+from kafka.protocol.consumer import FetchRequest
 from kafka.record.default_records import DefaultRecordBatchBuilder
 from kafka.record.memory_records import MemoryRecords
 
@@ -63,10 +63,11 @@ class RecordCase(NodeCase):
         found = []
         while True:
             request = FetchRequest[4](-1, 0, 0, 1 << 24, 0, [(topic, [(partition, len(found), 1 << 24)])])
-            answer = until(lambda: (part := self.client.call(request).topics[0][1][0])[1] == 0 and part, f"{topic} is read")
-            if len(found) == answer[2]:
+            answer = until(lambda: (part := self.client.call(request).responses[0].partitions[0]).error_code == 0 and part,
+                           f"{topic} is read")
+            if len(found) == answer.high_watermark:
                 return found
-            for batch in iter(MemoryRecords(answer[-1]).next_batch, None):
+            for batch in iter(MemoryRecords(answer.records).next_batch, None):
                 found += [record(each.value, each.key, each.headers, each.timestamp) for each in batch]
 
     def read_all(self, topic, partitions):

@@ -182,9 +182,9 @@ class GroupNames(SettingsCase, VersionsCase):
         return consumer
 
     def offsets(self, node):
-        admin = KafkaAdminClient(bootstrap_servers=f"127.0.0.1:{node.kafka_port}", api_version=(2, 5, 0))
+        admin = KafkaAdminClient(bootstrap_servers=f"127.0.0.1:{node.kafka_port}")
         self.addCleanup(admin.close)
-        return {tuple(where): found.offset for where, found in admin.list_consumer_group_offsets("billing").items()}
+        return {tuple(where): found.offset for where, found in admin.list_group_offsets("billing")["billing"].items()}
 
     def test_until_its_first_commit_a_consumer_group_has_the_offsets_of_the_cursor(self):
         node = self.start("--http-api=full")

@@ -41,7 +41,7 @@ class Week(NodeCase):
     def consumer(self, *topics, **settings):
         consumer = KafkaConsumer(*topics, bootstrap_servers=f"127.0.0.1:{self.one.kafka_port}", security_protocol="SASL_PLAINTEXT",
                                  sasl_mechanism="SCRAM-SHA-256", sasl_plain_username="root", sasl_plain_password=ROOT_PASSWORD,
-                                 api_version=(2, 5, 0), enable_auto_commit=False, auto_offset_reset="earliest", **settings)
+                                 enable_auto_commit=False, auto_offset_reset="earliest", **settings)
         self.addCleanup(consumer.close)
         return consumer
 

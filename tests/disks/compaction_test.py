@@ -11,18 +11,13 @@ import time
 import urllib.request
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, TopicPartition
-from kafka.protocol.produce import ProduceRequest
-from kafka.protocol.types import Array, Boolean, Int16, Int32, Int64
+from kafka.protocol.producer import AddPartitionsToTxnRequest, EndTxnRequest, InitProducerIdRequest, ProduceRequest
 from kafka.record.default_records import DefaultRecordBatchBuilder
 
-from kafka_port import TEXT, InitProducerId, request_type
 from node_case import NodeCase
 from nodes import Client, until
 
 QUICKLY = "cleanup.policy=compact max.compaction.lag.ms=200"
-PRODUCER = [("transaction", TEXT), ("id", Int64), ("epoch", Int16)]
-AddPartitionsToTxn = request_type(24, [*PRODUCER, ("topics", Array(("name", TEXT), ("partitions", Array(Int32))))], [])
-EndTxn = request_type(26, [*PRODUCER, ("commit", Boolean)], [("error", Int16)])
 
 
 def encoded(key, value):
@@ -143,10 +138,11 @@ class CompactionTest(NodeCase):
         node = self.start()
         client, port, sequences = Client([node]), self.kafka(node), itertools.count()
         client.ask("REGISTER t segment_entries=1")
-        me = until(lambda: (told := port.call(InitProducerId("x", 600_000))).error == 0 and ("x", told.id, told.epoch), "an id")
+        told = until(lambda: (answer := port.call(InitProducerIdRequest[0]("x", 600_000))).error_code == 0 and answer, "an id")
+        me = "x", told.producer_id, told.producer_epoch
 
         def write(value):
-            port.call(AddPartitionsToTxn(*me, [("t", [0])]))
+            port.call(AddPartitionsToTxnRequest[0](*me, [("t", [0])]))
             builder = DefaultRecordBatchBuilder(2, 0, True, *me[1:], next(sequences), 1 << 20)
             builder.append(0, int(time.time() * 1000), b"k", value.encode(), [])
             port.send(ProduceRequest[7]("x", -1, 60_000, [("t", [(0, bytes(builder.build()))])]))
@@ -155,7 +151,7 @@ class CompactionTest(NodeCase):
             return f"{offset} k {value}"
 
         def end(commit):
-            self.assertEqual(port.call(EndTxn(*me, commit)).error, 0)
+            self.assertEqual(port.call(EndTxnRequest[0](*me, commit)).error_code, 0)
 
         def stored():
             return consume(node, "beginning", "-X", "isolation.level=read_uncommitted")

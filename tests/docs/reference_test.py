@@ -6,7 +6,7 @@ import re
 import subprocess
 import urllib.request
 
-from kafka.admin import ConfigResource, KafkaAdminClient, NewTopic
+from kafka.admin import ConfigResource, KafkaAdminClient
 from node_case import WALRUSD, NodeCase
 from nodes import until
 
@@ -114,10 +114,9 @@ class Topics(NodeCase):
     def test_the_page_has_the_kafka_configs_of_a_topic(self):
         """A unit test of the table of configs checks that each is in the right section."""
         node = self.start()
-        admin = KafkaAdminClient(bootstrap_servers=f"127.0.0.1:{node.kafka_port}", api_version=(2, 5))
+        admin = KafkaAdminClient(bootstrap_servers=f"127.0.0.1:{node.kafka_port}")
         self.addCleanup(admin.close)
-        admin.create_topics([NewTopic("logs", 1, 1, topic_configs=SHOWN_ONLY_WHEN_SET)])
-        (response,) = admin.describe_configs([ConfigResource("topic", "logs")])
-        served = {config[0] for config in response.resources[0][-1]}
+        admin.create_topics({"logs": {"num_partitions": 1, "replication_factor": 1, "configs": SHOWN_ONLY_WHEN_SET}})
+        served = set(admin.describe_configs([ConfigResource("topic", "logs")], config_filter="all")["topic"]["logs"])
         documented = {*rows("topic-configs.md", "setting"), *rows("topic-configs.md", "config")}
         self.assertEqual({name for name in documented if not name.startswith("walrus.")}, served)

@@ -1,35 +1,19 @@
 """One connection to a Kafka port, for requests that a client library would not send, or would send again. kafka-python encodes them."""
 
-import io
 import socket
 import struct
 import time
 
-from kafka.protocol.admin import CreateTopicsRequest, SaslAuthenticateRequest, SaslHandShakeRequest
-from kafka.protocol.api import Request, Response
+from kafka.protocol.admin import CreateTopicsRequest
+from kafka.protocol.consumer import ListOffsetsRequest
 from kafka.protocol.metadata import MetadataRequest
-from kafka.protocol.offset import OffsetRequest
-from kafka.protocol.produce import ProduceRequest
-from kafka.protocol.types import Array, Int16, Int32, Int64, Schema, String
+from kafka.protocol.producer import ProduceRequest
+from kafka.protocol.sasl import SaslAuthenticateRequest, SaslHandshakeRequest
 from kafka.record.default_records import DefaultRecordBatchBuilder
 
 from nodes import until
 
 EARLIEST, LATEST = -2, -1
-TEXT = String("utf-8")
-
-
-def request_type(key, asked, answered):
-    """Version 0 of an API that kafka-python lacks."""
-    common = {"API_KEY": key, "API_VERSION": 0}
-    response = type("Answer", (Response,), {**common, "SCHEMA": Schema(("throttle", Int32), *answered)})
-    return type("Question", (Request,), {**common, "SCHEMA": Schema(*asked), "RESPONSE_TYPE": response})
-
-
-DeleteRecords = request_type(
-    21, [("topics", Array(("name", TEXT), ("partitions", Array(("index", Int32), ("offset", Int64))))), ("timeout", Int32)],
-    [("topics", Array(("name", TEXT), ("partitions", Array(("index", Int32), ("start", Int64), ("error", Int16)))))])
-InitProducerId = request_type(22, [("transaction", TEXT), ("timeout", Int32)], [("error", Int16), ("id", Int64), ("epoch", Int16)])
 
 
 def batch(values, producer=-1, codec=0, sequence=0):
@@ -38,6 +22,11 @@ def batch(values, producer=-1, codec=0, sequence=0):
     for offset, value in enumerate(values):
         builder.append(offset, int(time.time() * 1000), b"key", value, [])
     return bytes(builder.build())
+
+
+def frame(request):
+    request.with_header(correlation_id=1, client_id=None)
+    return bytes(request.encode(header=True, framed=True))
 
 
 class KafkaPort:
@@ -52,9 +41,8 @@ class KafkaPort:
         self.socket.close()
 
     def send(self, request):
-        frame = struct.pack(">hhih", request.API_KEY, request.API_VERSION, 1, -1) + request.encode()
-        self.socket.sendall(struct.pack(">i", len(frame)) + frame)
-        self.asked.append(request.RESPONSE_TYPE)
+        self.socket.sendall(frame(request))
+        self.asked.append(request.header.get_response_class())
 
     def receive(self):
         """None when the node has closed the connection."""
@@ -62,14 +50,14 @@ class KafkaPort:
             self.answer_bytes, = struct.unpack(">i", self.input.read(4))
         except (ConnectionError, struct.error):
             return None
-        return self.asked.pop(0).decode(io.BytesIO(self.input.read(self.answer_bytes)[4:]))
+        return self.asked.pop(0).decode(self.input.read(self.answer_bytes), header=True)
 
     def call(self, request):
         self.send(request)
         return self.receive()
 
     def choose_plain(self):
-        assert self.call(SaslHandShakeRequest[1]("PLAIN")).error_code == 0
+        assert self.call(SaslHandshakeRequest[1]("PLAIN")).error_code == 0
         return self
 
     def send_password(self, user, password):
@@ -80,15 +68,15 @@ class KafkaPort:
         return self.receive().error_code
 
     def send_token(self, token, header="n,,"):
-        assert self.call(SaslHandShakeRequest[1]("OAUTHBEARER")).error_code == 0
+        assert self.call(SaslHandshakeRequest[1]("OAUTHBEARER")).error_code == 0
         self.send(SaslAuthenticateRequest[1](f"{header}\1auth=Bearer {token}\1\1".encode()))
 
     def token_outcome(self):
         """The last response; a refusal takes two steps. None if the connection is closed."""
         first = self.receive()
-        if first is None or first.error_code or not first.sasl_auth_bytes:
+        if first is None or first.error_code or not first.auth_bytes:
             return first
-        assert b'"status":"invalid_token"' in first.sasl_auth_bytes, first
+        assert b'"status":"invalid_token"' in first.auth_bytes, first
         return self.call(SaslAuthenticateRequest[1](b"\1"))
 
     def log_in_by_token(self, *token):
@@ -96,14 +84,15 @@ class KafkaPort:
         return self.token_outcome()
 
     def create(self, topic, partitions=1, replicas=1, configs=()):
-        return self.call(CreateTopicsRequest[2]([(topic, partitions, replicas, [], list(configs))], 30000, False)).topic_errors[0][1]
+        return self.call(CreateTopicsRequest[2]([(topic, partitions, replicas, [], list(configs))], 30000, False)).topics[0].error_code
 
     def begin_produce(self, topic, records, partition=0, acks=-1, timeout_ms=60000):
         self.send(ProduceRequest[7](None, acks, timeout_ms, [(topic, [(partition, records)])]))
 
     def end_produce(self):
         """Returns the error code and the offset of the response."""
-        return self.receive().topics[0][1][0][1:3]
+        partition = self.receive().responses[0].partition_responses[0]
+        return partition.error_code, partition.base_offset
 
     def produce(self, *what, **how):
         self.begin_produce(*what, **how)
@@ -111,9 +100,9 @@ class KafkaPort:
 
     def offset(self, topic, which):
         def ask():
-            _, error, _, offset = self.call(OffsetRequest[1](-1, [(topic, [(0, which)])])).topics[0][1][0]
-            return error == 0 and [offset]
+            partition = self.call(ListOffsetsRequest[1](-1, [(topic, [(0, which)])])).topics[0].partitions[0]
+            return partition.error_code == 0 and [partition.offset]
         return until(ask, f"an offset of {topic}")[0]
 
     def leader(self, topic):
-        return self.call(MetadataRequest[1]([topic])).topics[0][3][0][2]
+        return self.call(MetadataRequest[1]([topic])).topics[0].partitions[0].leader_id

@@ -1,4 +1,4 @@
-"""Requests in the newest versions of Kafka's protocol, which kafka-python lacks, by the codec of tests/differential."""
+"""Requests in any version of Kafka's protocol, by the codec of tests/differential and the schemas of Apache Kafka."""
 
 import recording
 from batches import make_batch, read_batches

@@ -8,8 +8,10 @@ import struct
 import time
 
 from api_case import ApiCase
-from kafka.protocol.admin import ApiVersionRequest, CreateTopicsRequest, DeleteGroupsRequest, DeleteTopicsRequest
-from kafka.protocol.commit import OffsetCommitRequest
+from kafka.protocol.admin import CreateTopicsRequest, DeleteGroupsRequest, DeleteTopicsRequest
+from kafka.protocol.consumer import OffsetCommitRequest
+from kafka.protocol.metadata import ApiVersionsRequest
+from kafka_port import frame as kafka_frame
 from nodes import until
 
 ATTEMPTS = 40
@@ -22,11 +24,6 @@ def reset(connection):
 
 def text_frame(text):
     return struct.pack("<I", len(text)) + text.encode()
-
-
-def kafka_frame(request):
-    frame = struct.pack(">hhih", request.API_KEY, request.API_VERSION, 1, -1) + request.encode()
-    return struct.pack(">i", len(frame)) + frame
 
 
 def create_topics(names):
@@ -101,7 +98,7 @@ class Disconnect(ApiCase):
     def test_many_topics_in_one_request_of_kafka(self):
         names = [f"many{number:03}" for number in range(300)]
         connection = socket.create_connection(("127.0.0.1", self.api.node.kafka_port), 120)
-        connection.sendall(kafka_frame(ApiVersionRequest[0]()))
+        connection.sendall(kafka_frame(ApiVersionsRequest[0]()))
         self.assertTrue(connection.recv(1))
         with frozen(self.api.node):
             connection.sendall(create_topics(names))
@@ -111,7 +108,7 @@ class Disconnect(ApiCase):
     def test_each_of_many_requests_of_kafka_is_made_whole_or_not_at_all(self):
         connections = [socket.create_connection(("127.0.0.1", self.api.node.kafka_port), 120) for _ in range(100)]
         for connection in connections:
-            connection.sendall(kafka_frame(ApiVersionRequest[0]()))
+            connection.sendall(kafka_frame(ApiVersionsRequest[0]()))
             self.assertTrue(connection.recv(1))
         invalid = [f"not valid {number}" for number in range(200)]
         with frozen(self.api.node):

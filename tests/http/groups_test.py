@@ -2,7 +2,7 @@
 
 from api_case import ApiCase, values
 from kafka import KafkaAdminClient, KafkaConsumer, OffsetAndMetadata, TopicPartition
-from kafka.protocol.group import JoinGroupRequest
+from kafka.protocol.consumer import JoinGroupRequest
 from nodes import until
 
 GROUP = "/topics/t/groups/g"
@@ -59,7 +59,7 @@ class Groups(ApiCase):
 
     def test_a_kafka_group_shows_its_members_and_moves_only_without_them(self):
         api = self.api
-        consumer = KafkaConsumer("t", bootstrap_servers=f"127.0.0.1:{api.node.kafka_port}", api_version=(2, 5), group_id="g",
+        consumer = KafkaConsumer("t", bootstrap_servers=f"127.0.0.1:{api.node.kafka_port}", group_id="g",
                                  client_id="reader", auto_offset_reset="earliest", enable_auto_commit=False)
         self.addCleanup(consumer.close)
         until(lambda: consumer.poll(100, max_records=1), "the consumer reads")
@@ -78,16 +78,15 @@ class Groups(ApiCase):
         until(lambda: api.send(f"POST {GROUP}/seek", to=0).status == 200, "the member has left")
         self.assertEqual(api(f"GET {GROUP}", kind="kafka")["lag_records"], 4)
         api(f"DELETE {GROUP}")
-        admin = KafkaAdminClient(bootstrap_servers=f"127.0.0.1:{api.node.kafka_port}", api_version=(2, 5, 0))
+        admin = KafkaAdminClient(bootstrap_servers=f"127.0.0.1:{api.node.kafka_port}")
         self.addCleanup(admin.close)
-        self.assertEqual(admin.list_consumer_groups(), [("g", "consumer")])
+        self.assertEqual([(each["group_id"], each["protocol_type"]) for each in admin.list_groups()], [("g", "consumer")])
         self.assertIn("deleted group g", self.cli(api.node, "group", "delete", "g"))
-        other = KafkaConsumer(bootstrap_servers=f"127.0.0.1:{api.node.kafka_port}", api_version=(2, 5), group_id="k",
-                              enable_auto_commit=False)
-        other.commit({TopicPartition("t", 0): OffsetAndMetadata(1, "")})
+        other = KafkaConsumer(bootstrap_servers=f"127.0.0.1:{api.node.kafka_port}", group_id="k", enable_auto_commit=False)
+        other.commit({TopicPartition("t", 0): OffsetAndMetadata(1)})
         other.close()
         api("DELETE /groups/k")
-        self.assertEqual(admin.list_consumer_groups(), [])
+        self.assertEqual(admin.list_groups(), [])
         for name in "gh":
             self.refused(api.send(f"DELETE /groups/{name}"), 404, "no group of Kafka clients")
 
@@ -95,8 +94,7 @@ class Groups(ApiCase):
         api = self.api
         api("PATCH /topics/t", partitions=2)
         api.write("t", "xyz", partition=1)
-        consumer = KafkaConsumer("t", bootstrap_servers=f"127.0.0.1:{api.node.kafka_port}", api_version=(2, 5), group_id="g",
-                                 enable_auto_commit=False)
+        consumer = KafkaConsumer("t", bootstrap_servers=f"127.0.0.1:{api.node.kafka_port}", group_id="g", enable_auto_commit=False)
         self.addCleanup(consumer.close)
         until(lambda: consumer.poll(100) or consumer.assignment(), "the consumer has joined")
 
@@ -110,7 +108,7 @@ class Groups(ApiCase):
             self.assertIn(f'walrus_group_partitions_without_offset{{topic="t",group="g",kind="kafka"}} {without_offset}\n', series)
 
         expect(7, 2, "Stable")
-        consumer.commit({TopicPartition("t", 0): OffsetAndMetadata(4, "")})
+        consumer.commit({TopicPartition("t", 0): OffsetAndMetadata(4)})
         expect(3, 1, "Stable")
         self.refused(api.send(f"POST {GROUP}/seek", to="latest", dry_run="true"), 409, "stop its consumers")
         consumer.close()

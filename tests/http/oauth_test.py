@@ -9,7 +9,7 @@ import urllib.request
 
 from api_case import Api, ApiCase, basic
 from issuer import Issuer, challenge_of
-from kafka.protocol.fetch import FetchRequest
+from kafka.protocol.consumer import FetchRequest
 from kafka.protocol.metadata import MetadataRequest
 from kafka_port import batch
 from node_case import ROOT_PASSWORD, WALRUS_CLI, WALRUSD

@@ -2,13 +2,10 @@
 
 import select
 
-from kafka.protocol.admin import ApiVersionRequest, DeleteTopicsRequest, DescribeConfigsRequest, DescribeGroupsRequest
-from kafka.protocol.commit import OffsetCommitRequest, OffsetFetchRequest
-from kafka.protocol.fetch import FetchRequest
-from kafka.protocol.group import JoinGroupRequest
-from kafka.protocol.metadata import MetadataRequest
-from kafka.protocol.offset import OffsetRequest
-from kafka.protocol.produce import ProduceRequest
+from kafka.protocol.admin import DeleteTopicsRequest, DescribeConfigsRequest, DescribeGroupsRequest
+from kafka.protocol.consumer import FetchRequest, JoinGroupRequest, ListOffsetsRequest, OffsetCommitRequest, OffsetFetchRequest
+from kafka.protocol.metadata import ApiVersionsRequest, MetadataRequest
+from kafka.protocol.producer import ProduceRequest
 
 from kafka_port import LATEST, batch
 from node_case import NodeCase
@@ -26,7 +23,7 @@ class Costs(NodeCase):
 
     def test_an_item_that_is_named_again_is_answered_once(self):
         commit = OffsetCommitRequest[2]("group", -1, "", -1, [("wide", [(0, 1, "m" * 4000)])])
-        until(lambda: self.asking.call(commit).topics[0][1][0][1] == 0, "the group has a coordinator")
+        until(lambda: self.asking.call(commit).topics[0].partitions[0].error_code == 0, "the group has a coordinator")
         for ask in (lambda n: MetadataRequest[1](["wide"] * n), lambda n: DescribeGroupsRequest[0](["group"] * n),
                     lambda n: DescribeConfigsRequest[0]([(2, "wide", None)] * n),
                     lambda n: OffsetFetchRequest[2]("group", [("wide", [0] * n)]),
@@ -41,7 +38,7 @@ class Costs(NodeCase):
     def test_more_items_than_a_cluster_can_have_cost_their_connection_alone(self):
         names = [str(number) for number in range(30_000)]
         for request in (MetadataRequest[1](names), DeleteTopicsRequest[1](names, 1000), DescribeGroupsRequest[0](names),
-                        OffsetRequest[1](-1, [("wide", [(0, LATEST)] * 30_000)])):
+                        ListOffsetsRequest[1](-1, [("wide", [(0, LATEST)] * 30_000)])):
             self.assertIsNone(self.kafka(self.one).call(request), request.API_KEY)
         self.assertEqual(self.other.produce("wide", batch([b"x"])), (0, 0))
 
@@ -51,7 +48,7 @@ class Costs(NodeCase):
             self.assertEqual(self.asking.produce("wide", records)[0], 0)
             for batches in (1, 10, 30):
                 response = self.asking.call(FetchRequest[4](-1, 0, 1, 50 << 20, 0, [("wide", [(0, 0, batches * len(records))])]))
-                self.assertEqual(len(response.topics[0][1][0][-1]), min(batches, written) * len(records))
+                self.assertEqual(len(response.responses[0].partitions[0].records), min(batches, written) * len(records))
 
     def test_responses_grow_for_a_consumer_that_reads_them_up_to_a_bound(self):
         for _ in range(40):
@@ -70,8 +67,8 @@ class Costs(NodeCase):
         self.asking.send(ProduceRequest[7](None, -1, 60000, [("wide", [(partition, packed) for partition in range(200)])]))
         served = 0
         while not select.select([self.asking.socket], [], [], 0)[0]:
-            served += self.other.call(ApiVersionRequest[0]()).error_code == 0
-        errors = [partition[1] for partition in self.asking.receive().topics[0][1]]
+            served += self.other.call(ApiVersionsRequest[0]()).error_code == 0
+        errors = [partition.error_code for partition in self.asking.receive().responses[0].partition_responses]
         self.assertEqual(errors, [0] * 63 + [MESSAGE_TOO_LARGE] * 137)
         self.assertGreater(served, 3)
 

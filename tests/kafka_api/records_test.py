@@ -3,12 +3,13 @@
 import signal
 import time
 
-from kafka.protocol.admin import AlterConfigsRequest
-from kafka.protocol.fetch import FetchRequest
+from kafka.protocol.admin import AlterConfigsRequest, DeleteRecordsRequest
+from kafka.protocol.consumer import FetchRequest
 from kafka.protocol.metadata import MetadataRequest
+from kafka.protocol.producer import InitProducerIdRequest
 
 from batches import make_batch
-from kafka_port import EARLIEST, LATEST, DeleteRecords, InitProducerId, batch
+from kafka_port import EARLIEST, LATEST, batch
 from node_case import NodeCase
 from nodes import Client, until
 
@@ -22,7 +23,7 @@ class OneNode(NodeCase):
         self.client = self.kafka(self.one)
 
     def delete_before(self, topic, offset):
-        return self.client.call(DeleteRecords([(topic, [(0, offset)])], 30000)).topics[0][1][0][2]
+        return self.client.call(DeleteRecordsRequest[0]([(topic, [(0, offset)])], 30000)).topics[0].partitions[0].error_code
 
     def test_only_minus_one_means_all_records(self):
         self.client.create("logs")
@@ -41,7 +42,7 @@ class OneNode(NodeCase):
 
     def test_a_repetition_is_recognized_after_many_other_producers(self):
         def first_batch():
-            return batch([b"x"], self.client.call(InitProducerId(None, 60000)).id)
+            return batch([b"x"], self.client.call(InitProducerIdRequest[0](None, 60000)).producer_id)
         self.client.create("logs")
         mine = first_batch()
         self.assertEqual(self.client.produce("logs", mine), (0, 0))
@@ -56,7 +57,7 @@ class OneNode(NodeCase):
             records = make_batch({"times": [0], "sequence": sequence}, int(time.time() * 1000), producer)
             return self.client.produce("logs", records, acks=acks)
         self.client.create("logs", 1, 3, [("min.insync.replicas", "2")])  # so only acks=1 gets through
-        new, forgotten = (self.client.call(InitProducerId(None, 60000)).id for _ in range(2))
+        new, forgotten = (self.client.call(InitProducerIdRequest[0](None, 60000)).producer_id for _ in range(2))
         self.assertEqual(produce(new, 0, acks=-1)[0], NOT_ENOUGH_REPLICAS)
         self.assertEqual(produce(new, 1, acks=1)[0], NOT_ENOUGH_REPLICAS)
         self.assertEqual([produce(forgotten, 7, acks=1) for _ in range(2)], [(NOT_ENOUGH_REPLICAS, -1), (0, 0)])
@@ -69,7 +70,8 @@ class OneNode(NodeCase):
     def test_one_copy_is_not_called_two(self):
         self.assertEqual(self.client.create("logs", 2, 3), 0)
         self.assertEqual(self.client.produce("logs", batch([b"x"]), partition=1), (0, 0))
-        self.assertEqual(self.client.call(AlterConfigsRequest[0]([(2, "logs", [("min.insync.replicas", "2")])], False)).resources[0][0], 0)
+        altered = self.client.call(AlterConfigsRequest[0]([(2, "logs", [("min.insync.replicas", "2")])], False))
+        self.assertEqual(altered.responses[0].error_code, 0)
         until(lambda: self.client.produce("logs", batch([b"x"]), partition=1)[0] == NOT_ENOUGH_REPLICAS, "all shards know the config")
         self.assertEqual(self.client.produce("logs", batch([b"x"]))[0], NOT_ENOUGH_REPLICAS)
         self.assertIn(b"min.insync.replicas=2", Client([self.one]).once("PUT logs x"))
@@ -90,7 +92,7 @@ class ThreeNodes(NodeCase):
     def create(self, topic, *shape, records=1):
         self.assertEqual(self.client.create(topic, 1, *shape), 0)
         # A node that was slow while it started gets its replica later.
-        until(lambda: len(self.client.call(MetadataRequest[1]([topic])).topics[0][3][0][4]) >= 3, "all nodes are in sync")
+        until(lambda: len(self.client.call(MetadataRequest[1]([topic])).topics[0].partitions[0].isr_nodes) >= 3, "all nodes are in sync")
         self.assertEqual(self.client.produce(topic, batch([b"v" * 1000] * records)), (0, 0))
         leader = self.nodes[self.client.leader(topic) - 1]
         return leader, [node for node in self.nodes if node is not leader]
@@ -133,7 +135,7 @@ class ThreeNodes(NodeCase):
             self.create(topic, 3, records=10)
         for node in self.nodes:
             fetch = FetchRequest[4](-1, 500, 1, 1, 0, [(topic, [(0, 0, 1 << 20)]) for topic in "ab"])
-            ends = until(lambda: [end for _, [(_, error, end, *_)] in self.kafka(node).call(fetch).topics if not error], "an answer")
+            ends = until(lambda: [end for _, [(_, error, end, *_)] in self.kafka(node).call(fetch).responses if not error], "an answer")
             self.assertEqual(set(ends), {10})
 
     def test_fewer_copies_than_promised_acknowledge_nothing(self):

@@ -4,7 +4,7 @@ import json
 import time
 
 from confluent_kafka import KafkaError, KafkaException, Producer, TopicPartition
-from kafka_port import DeleteRecords
+from kafka.protocol.admin import DeleteRecordsRequest
 from mirror_case import MirrorCase
 from nodes import until
 from transactional import Transactional
@@ -30,7 +30,7 @@ class CopyTest(MirrorCase):
         for codec in ("gzip", "none", "snappy", "lz4", "zstd"):
             for topic in ("t", "stamped"):
                 self.write(self.source, topic, 50, codec, **{"compression.type": codec, "enable.idempotence": True})
-        self.kafka(self.source).call(DeleteRecords([("t", [(0, 13)]), ("stamped", [(0, 13)])], 60_000))
+        self.kafka(self.source).call(DeleteRecordsRequest[0]([("t", [(0, 13)]), ("stamped", [(0, 13)])], 60_000))
         self.assertIn("selects 2 of", self.add("--exclude", "scr.*"))
         self.assertEqual([len(self.assert_same(topic)) for topic in ("t", "stamped")], [237, 237])
         self.assertEqual(self.range_of(self.target, "t"), (13, 250))
@@ -39,7 +39,7 @@ class CopyTest(MirrorCase):
 
         self.cli(self.source, "topic", "alter", "t", "partitions=3", "retention_ms=5000000")
         self.write(self.source, "t", 5, partition=2)
-        self.kafka(self.source).call(DeleteRecords([("t", [(0, 200)])], 60_000))
+        self.kafka(self.source).call(DeleteRecordsRequest[0]([("t", [(0, 200)])], 60_000))
         self.assertEqual(len(self.assert_same("t", 2)), 5)
         until(lambda: self.range_of(self.target, "t") == (200, 250), "the start follows")
         until(lambda: "5000000" in self.cli(self.target, "topic", "describe", "t", "--json"), "the config follows")

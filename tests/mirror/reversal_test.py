@@ -4,7 +4,7 @@ import json
 import shutil
 
 from confluent_kafka import OFFSET_INVALID, KafkaError, TopicPartition
-from kafka_port import DeleteRecords
+from kafka.protocol.admin import DeleteRecordsRequest
 from kafka_versions import VersionsCase
 from mirror_case import MirrorCase
 from nodes import until
@@ -69,7 +69,7 @@ class ReversalTest(MirrorCase, VersionsCase):
         client = self.client(self.target.kafka_port)
         topic = client.metadata("t")["Topics"][0]
         read_in = client.partitions("t")[0]["LeaderEpoch"]
-        # Debian's librdkafka has no leader epochs, so it notices the cut only while the log ends below its position.
+        # The log will end below the reader's position, which a consumer notices even without leader epochs.
         self.write(self.source, "t", 20, "new")
 
         reversal = self.reverse()
@@ -143,7 +143,7 @@ class ReversalTest(MirrorCase, VersionsCase):
         self.assertEqual(self.reverse("--topics", "t")["partitions"][0]["cut"], 90)
         self.assertEqual([self.commit_in_epoch("g", 95, epoch) for epoch in (before, after)], [10, 90])
         self.mirror("promote", "t")
-        self.kafka(self.target).call(DeleteRecords([("t", [(0, 90)])], 30_000))
+        self.kafka(self.target).call(DeleteRecordsRequest[0]([("t", [(0, 90)])], 30_000))
         self.assertEqual(self.commit_in_epoch("g", 95, after), 90)
 
     def test_a_promotion_keeps_a_group_that_the_source_never_had(self):
@@ -196,7 +196,8 @@ class ReversalTest(MirrorCase, VersionsCase):
         Transactional(self.target, "w").begin("aborted", "aborted").abort_transaction(60)
         self.write(self.target, "t", 300, "extra", partition=1)
         self.write(self.target, "t", 30, "extra", partition=3)
-        self.assertEqual(self.kafka(self.source).call(DeleteRecords([("t", [(3, 200)])], 60000)).topics[0][1][0][2], 0)
+        deleted = self.kafka(self.source).call(DeleteRecordsRequest[0]([("t", [(3, 200)])], 60000))
+        self.assertEqual(deleted.topics[0].partitions[0].error_code, 0)
         before = [self.read(self.target, "t", partition) for partition in range(4)]
         reversal = self.reverse()
         self.assertEqual([(each["cut"], each["former_end"]) for each in reversal["partitions"]], [(25, 28), (25, 325), (25, 25), (0, 55)])
@@ -212,7 +213,8 @@ class ReversalTest(MirrorCase, VersionsCase):
         self.write(self.source, "t", 20, partition=1)
         self.add()
         self.fail_over()
-        self.assertEqual(self.kafka(self.source).call(DeleteRecords([("t", [(1, 20)])], 60000)).topics[0][1][0][2], 0)
+        deleted = self.kafka(self.source).call(DeleteRecordsRequest[0]([("t", [(1, 20)])], 60000))
+        self.assertEqual(deleted.topics[0].partitions[0].error_code, 0)
         self.assertRegex(self.mirror(*self.reversal_words()), r"^Topic t is a copy now. It had no extra records.\nThis cluster is")
 
     def test_a_site_that_is_restored_from_its_backup_is_reversed(self):

@@ -3,7 +3,7 @@
 import shutil
 import urllib.request
 
-from kafka_port import DeleteRecords
+from kafka.protocol.admin import DeleteRecordsRequest
 from mirror_case import MirrorCase
 from nodes import until
 
@@ -23,7 +23,7 @@ class StopTest(MirrorCase):
     def test_a_source_that_has_outrun_the_mirror_stops_it_until_an_operator_skips(self):
         self.copy_and_pause("--keep-deleted")
         self.write(self.source, "t", 10)
-        self.kafka(self.source).call(DeleteRecords([("t", [(0, 15)])], 60_000))
+        self.kafka(self.source).call(DeleteRecordsRequest[0]([("t", [(0, 15)])], 60_000))
         self.mirror("resume", "m")
         self.await_stop("t", "has deleted offsets 10 to 14")
         self.assertIn("! Mirror m has stopped in 1 of 1 partitions", self.try_cli(self.target, "status").stdout)
@@ -46,7 +46,7 @@ class StopTest(MirrorCase):
         self.write(self.source, "t", 4000, **{"batch.size": 16_000})
         self.add("--bytes-per-second", "10000")
         until(lambda: self.range_of(self.target, "t")[1], "it has begun")
-        self.kafka(self.source).call(DeleteRecords([("t", [(0, 3900)])], 60_000))
+        self.kafka(self.source).call(DeleteRecordsRequest[0]([("t", [(0, 3900)])], 60_000))
         self.mirror("alter", "m", "--bytes-per-second", "0")
         self.assertNotIn("Warning", self.verify("--records"))
         self.assertEqual(self.range_of(self.target, "t"), (3900, 4000))

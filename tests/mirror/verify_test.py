@@ -3,7 +3,7 @@
 import json
 import time
 
-from kafka_port import DeleteRecords
+from kafka.protocol.admin import DeleteRecordsRequest
 from mirror_case import MirrorCase
 from nodes import until
 from transactional import Transactional
@@ -42,7 +42,7 @@ class VerifyTest(MirrorCase):
         self.write(self.source, "t", 20)
         self.add()
         self.verify()
-        self.kafka(self.target).call(DeleteRecords([("t", [(0, 5)])], 60_000))
+        self.kafka(self.target).call(DeleteRecordsRequest[0]([("t", [(0, 5)])], 60_000))
         self.assertIn("it starts at 5 here and at 0 at the source", self.verify("t", "--wait", "0", complete=False))
         self.assertIn("it starts at 5 here", self.refusal("mirror", "promote", "t", "--wait", "4"))
         self.assertIn("5 offsets were deleted here, but not at the source", self.mirror("promote", "t", "--force"))

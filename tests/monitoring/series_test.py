@@ -5,7 +5,7 @@ import re
 import subprocess
 import time
 
-from kafka.protocol.commit import OffsetCommitRequest
+from kafka.protocol.consumer import OffsetCommitRequest
 from kafka.record.default_records import DefaultRecordBatchBuilder
 from kafka_port import LATEST, batch
 from node_case import NodeCase
@@ -42,7 +42,7 @@ class SeriesCase(NodeCase):
 
     def commit(self, kafka, group, topic, offset):
         request = OffsetCommitRequest[2](group, -1, "", -1, [(topic, [(0, offset, "")])])
-        until(lambda: kafka.call(request).topics[0][1][0][1] == 0, f"a commit of {group}")
+        until(lambda: kafka.call(request).topics[0].partitions[0].error_code == 0, f"a commit of {group}")
 
 
 class Counters(SeriesCase):

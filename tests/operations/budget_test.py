@@ -5,7 +5,7 @@ import signal
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
-from kafka_port import InitProducerId
+from kafka.protocol.producer import InitProducerIdRequest
 from nodes import Client, until
 from queue_case import ACCEPT, START, Member, QueueCase, configure
 
@@ -35,9 +35,9 @@ class Budget(QueueCase):
     def fill_with_ids(self, node):
         port, number = self.kafka(node), 0
         for length in 1000, 10:
-            while port.call(InitProducerId(f"{number:0{length}}", 60000)).error == 0:
+            while port.call(InitProducerIdRequest[0](f"{number:0{length}}", 60000)).error_code == 0:
                 number += 1
-        self.assertEqual(port.call(InitProducerId("one more" * 3, 60000)).error, POLICY_VIOLATION)
+        self.assertEqual(port.call(InitProducerIdRequest[0]("one more" * 3, 60000)).error_code, POLICY_VIOLATION)
 
     def restart(self, node, *flags, first=None):
         node.process.send_signal(signal.SIGTERM)
@@ -104,7 +104,7 @@ class Budget(QueueCase):
         member = Member(client, "t")
         member.acknowledge(member.take(), ACCEPT)
         self.assertIsNone(self.commit(self.consumer(node, "billing"), 1))
-        self.assertEqual(self.kafka(node).call(InitProducerId("job", 60000)).error, 0)
+        self.assertEqual(self.kafka(node).call(InitProducerIdRequest[0]("job", 60000)).error_code, 0)
 
         until(lambda: entries(node, "offsets") + entries(node, "transactional_ids") == 0, "offsets and the id expire")
         self.assertEqual((entries(node, "consumer_groups"), entries(node, "group_configs")), (1, 1), "it has a member")

@@ -105,7 +105,7 @@ class ListenersTest(VersionsCase):
         self.assertIn("PLAIN", self.client(port).ask("SaslHandshake", 1, {"Mechanism": "PLAIN"})["Mechanisms"])
         self.assertEqual(self.kafka(node).log_in("root", "wrong"), 58)
         producer = KafkaProducer(bootstrap_servers=f"127.0.0.1:{port}", security_protocol="SASL_PLAINTEXT", sasl_mechanism="PLAIN",
-                                 sasl_plain_username="root", sasl_plain_password=ROOT_PASSWORD, api_version=(2, 1), retries=100)
+                                 sasl_plain_username="root", sasl_plain_password=ROOT_PASSWORD, retries=100)
         self.addCleanup(producer.close)
         self.assertEqual(producer.send("logs", b"x").get(60).offset, 0)
         self.assertEqual(Client([node]).once(f"AUTH PLAIN root {ROOT_PASSWORD}"), b"OK")

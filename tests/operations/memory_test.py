@@ -12,7 +12,7 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
-from kafka.protocol.produce import ProduceRequest
+from kafka.protocol.producer import ProduceRequest
 from kafka.record.default_records import DefaultRecordBatchBuilder
 
 from kafka_port import batch
@@ -43,7 +43,7 @@ def write_to_all(port, topic, partitions, records):
 
 def write_to(port, topic, partitions, records):
     response = port.call(ProduceRequest[7](None, -1, 60000, [(topic, [(index, records) for index in partitions])]))
-    return {each[1] for each in response.topics[0][1]}
+    return {each.error_code for each in response.responses[0].partition_responses}
 
 
 class Memory(NodeCase):

@@ -8,12 +8,13 @@ import subprocess
 import tempfile
 
 from kafka.protocol.admin import CreateAclsRequest
-from kafka.protocol.commit import OffsetCommitRequest, OffsetFetchRequest
+from kafka.protocol.consumer import OffsetCommitRequest, OffsetFetchRequest
 from kafka.protocol.metadata import MetadataRequest
+from kafka.protocol.producer import InitProducerIdRequest
 
 import recording
 from connection import Connection
-from kafka_port import LATEST, InitProducerId, KafkaPort, batch
+from kafka_port import LATEST, KafkaPort, batch
 from nodes import Client, Node, stop_all, until
 from transactional import Transactional
 
@@ -67,12 +68,12 @@ def fill_format_2(nodes, folder):
     client, kafka = Client(nodes), KafkaPort(nodes[0])
     for request in "REGISTER jobs#1", "PUT jobs#1 7", "REGISTER parts partitions=2", "PUT parts#1 8":
         client.ask(request)
-    (folder / "batch").write_bytes(batch([b"1", b"2"], kafka.call(InitProducerId(None, 1000)).id, codec=1))
+    (folder / "batch").write_bytes(batch([b"1", b"2"], kafka.call(InitProducerIdRequest[0](None, 1000)).producer_id, codec=1))
     assert kafka.produce("parts", (folder / "batch").read_bytes()) == (0, 0)
     commit_offset(nodes, "parts", 1)
     key = "A" * 43 + "="
     client.ask(f"SETUSER root admin=1 scram-sha-256=4096:{'A' * 22}==:{key}:{key}")
-    assert kafka.call(CreateAclsRequest[1]([(2, "", 4, "User:shop", "*", 3, 3)])).creation_responses[0][0] == 0
+    assert kafka.call(CreateAclsRequest[1]([(2, "", 4, "User:shop", "*", 3, 3)])).results[0].error_code == 0
 
 
 def check_format_2(nodes, folder):
@@ -123,7 +124,7 @@ def check_format_3(nodes, end_of_epoch):
     client = Client(nodes)
     until(lambda: all(node.metrics()["metadata_level"] > 6 for node in nodes), "the level rises")
     ports, asking = {node.kafka_port for node in nodes}, [KafkaPort(node) for node in nodes]
-    until(lambda: all({broker[2] for broker in each.call(MetadataRequest[1]([])).brokers} == ports for each in asking),
+    until(lambda: all({broker.port for broker in each.call(MetadataRequest[1]([])).brokers} == ports for each in asking),
           "the nodes have announced their new ports")
     assert (consumed(nodes[0], "table"), consumed(nodes[1], "large")) == ([b"3"], [LARGE])
     Transactional(nodes[0], "shop").begin("later").commit_transaction(60)
@@ -147,12 +148,15 @@ def start_alone(node, walrusd, *flags):
 
 def commit_offset(nodes, topic, offset, group="group"):
     commit = OffsetCommitRequest[2](group, -1, "", -1, [(topic, [(0, offset, "note")])])
-    until(lambda: any(KafkaPort(node).call(commit).topics[0][1][0][1] == 0 for node in nodes), "an offset is committed")
+    until(lambda: any(KafkaPort(node).call(commit).topics[0].partitions[0].error_code == 0 for node in nodes), "an offset is committed")
 
 
 def await_offset(nodes, topic, offset, group="group"):
     fetch = OffsetFetchRequest[1](group, [(topic, [0])])
-    until(lambda: any(KafkaPort(node).call(fetch).topics == [(topic, [(0, offset, "note", 0)])] for node in nodes), "the group's offset")
+
+    def fetched(node):
+        return [(each.name, [tuple(partition) for partition in each.partitions]) for each in KafkaPort(node).call(fetch).topics]
+    until(lambda: any(fetched(node) == [(topic, [(0, offset, "note", 0)])] for node in nodes), "the group's offset")
 
 
 def fill_mirror(nodes, walrusd, folder):
@@ -245,7 +249,7 @@ def fill_format_6(nodes, folder):
     """What metadata levels 11 to 15 store: a producer that only its snapshots know, and the sources of a topic's settings."""
     client, kafka = Client(nodes), KafkaPort(nodes[0])
     client.ask("REGISTER quiet segment_entries=1 retention.ms=5000000000000")
-    (folder / "quiet").write_bytes(batch([b"1"], kafka.call(InitProducerId(None, 1000)).id))
+    (folder / "quiet").write_bytes(batch([b"1"], kafka.call(InitProducerIdRequest[0](None, 1000)).producer_id))
     assert produce_to_leader(nodes, "quiet", (folder / "quiet").read_bytes()) == 0
     client.ask("PUT quiet 2")
     until(lambda: client.ask("TRIM quiet 1") == b"1", "the producer's batch is deleted")

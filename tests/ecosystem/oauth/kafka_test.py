@@ -6,8 +6,8 @@ import types
 
 from apache_kafka import ApacheKafka
 from issuer import Issuer
-from kafka.protocol.admin import SaslAuthenticateRequest, SaslHandShakeRequest
 from kafka.protocol.metadata import MetadataRequest
+from kafka.protocol.sasl import SaslAuthenticateRequest, SaslHandshakeRequest
 from node_case import NodeCase
 
 OAUTH = "org.apache.kafka.common.security.oauthbearer"
@@ -40,7 +40,7 @@ def outcomes(connect, issuer):
     found = {name: outcome(connect().log_in_by_token(issuer.cases()[name][0])) for name in issuer.cases()}
     for header in ("n,a=shop,", "n,a=other,", "y,,", "n,,\1traceId=1", "n,,\1junk", ""):
         found[repr(header)] = outcome(connect().log_in_by_token(issuer.token(), header))
-    (port := connect()).call(SaslHandShakeRequest[1]("OAUTHBEARER"))
+    (port := connect()).call(SaslHandshakeRequest[1]("OAUTHBEARER"))
     found["empty message"] = outcome(port.call(SaslAuthenticateRequest[1](b"")))
     ports = [connect() for _ in range(3)]
     found["lifetime"] = [3000 < port.log_in_by_token(issuer.token(exp=int(time.time()) + 5)).session_lifetime_ms <= 5000 for port in ports]
