@@ -1,4 +1,4 @@
-// kafka-python, which asks for old versions of many requests.
+// kafka-python, with the latest versions of the requests and with old ones.
 #include "tests/kafka/kafka_node.h"
 
 namespace walrus::test {
