@@ -163,7 +163,7 @@ class Records(ConsoleCase):
         page.see("No record matches")
 
         last_ms = call(nodes[0], "GET", "topics/logs/records?from=249")["records"][0]["timestamp_ms"]
-        later = datetime.datetime.fromtimestamp(last_ms // 1000 + 3600, datetime.timezone.utc).isoformat()
+        later = datetime.datetime.fromtimestamp(last_ms // 1000 + 3600, datetime.UTC).isoformat()
         page.fill(**{"contains": "", "from": later})
         page.press(ENTER)
         page.see("There is no record from here on")
