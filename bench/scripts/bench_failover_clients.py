@@ -102,8 +102,7 @@ class Clients:
 
     def __init__(self, directory: pathlib.Path, classes: str) -> None:
         client_jars = ecosystem.prepare("java", directory) / "jars"
-        self.python = str(ecosystem.prepare("python", directory) / "venv/bin/python")
-        self.librdkafka_version = first_line(self.python, "-c", "import confluent_kafka; print(confluent_kafka.libversion()[0])")
+        self.librdkafka_version = first_line("python3", "-c", "import confluent_kafka; print(confluent_kafka.libversion()[0])")
         subprocess.run(["javac", "-proc:none", "-cp", f"{client_jars}/*", "-d", classes, SOURCES / "Failover.java"], check=True)
         self.java = ["java", "-Xmx512m", "-cp", f"{client_jars}/*:{classes}", "Failover"]
 
@@ -111,7 +110,7 @@ class Clients:
         return Admin(stack, [*self.java, bootstrap])
 
     def writers(self, stack: contextlib.ExitStack, bootstrap: str, rate: int) -> list[Writer]:
-        python = [self.python, str(SOURCES / "failover_writer.py")]
+        python = ["python3", str(SOURCES / "failover_writer.py")]
         kinds: list[tuple[str, list[str], list[str], bool]] = [
             ("Java", self.java, [], True),
             ("librdkafka", python, [], False),

@@ -16,11 +16,10 @@ import tempfile
 import time
 from collections.abc import Generator
 
-from apache_kafka import LIBRARIES, ApacheKafka, fetch_jars
+from apache_kafka import LIBRARIES, MIRROR_MAKER, ApacheKafka, fetch_jars
 from launch.clusters import WalrusNode, walrus_nodes
 from launch.servers import Trouble, ask, until
 
-MIRROR_MAKER = ["org.apache.kafka:connect-mirror:4.3.2", "org.apache.kafka:connect-runtime:4.3.2", "org.slf4j:slf4j-simple:1.7.36"]
 PARTITIONS = 6
 RECORD_BYTES = 1000
 SETTINGS = """clusters=kafka,walrus

@@ -40,7 +40,7 @@ class Application:
 
 
 APPLICATIONS = {
-    "librdkafka": Application("python", "venv/bin/python application.py"),
+    "librdkafka": Application("python", "python3 application.py"),
     "java": Application("java", "java -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp jars/*:classes Application",
                         "javac -proc:none -cp jars/* -d classes Application.java"),
     "franz-go": Application("go", "bin/application", "go build -o bin/ ./application"),

@@ -23,7 +23,7 @@ from network import Network, leave_machine_network
 
 # The language in tests/ecosystem, how to build the program, and how to run it.
 PROGRAMS = {
-    "librdkafka": ("python", "true", "venv/bin/python steady.py"),
+    "librdkafka": ("python", "true", "python3 steady.py"),
     "java": ("java", "javac -proc:none -cp jars/* -d classes Steady.java",
              "java -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp jars/*:classes Steady"),
     "franz-go": ("go", "go build -o bin/ ./steady", "bin/steady"),

@@ -17,8 +17,10 @@ import uuid
 from launch.servers import Server, Trouble, free_ports
 
 VERSION = "4.4.0"
-# The broker brings no logger of its own: slf4j-simple writes its warnings to standard error.
-LIBRARIES = [f"org.apache.kafka:kafka_2.13:{VERSION}", "org.slf4j:slf4j-simple:1.7.36"]
+# Kafka brings no logger of its own, and an API that is too old for the current ones. slf4j-simple writes to standard error.
+LOGGER, NO_LOGGER = (("org.slf4j:slf4j-api:2.0.20", f"org.slf4j:slf4j-{kind}:2.0.20") for kind in ("simple", "nop"))
+LIBRARIES = [f"org.apache.kafka:kafka_2.13:{VERSION}", *LOGGER]
+MIRROR_MAKER = [f"org.apache.kafka:connect-mirror:{VERSION}", f"org.apache.kafka:connect-runtime:{VERSION}", *LOGGER]
 
 POM = """<project>
   <modelVersion>4.0.0</modelVersion>

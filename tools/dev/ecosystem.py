@@ -16,14 +16,14 @@ import threading
 from dataclasses import dataclass
 
 import apache_kafka
+from apache_kafka import LOGGER, NO_LOGGER
 from ecosystem_clusters import Cluster, KafkaNode, Settings, WalrusCluster, running
 from launch.servers import Trouble
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SOURCES = ROOT / "tests" / "ecosystem"
 CHECKS = ["codecs", "time", "group", "admin", "transactions", "compacted", "outage"]
-PYTHON = "../python/venv/bin/python"  # with confluent-kafka, from the folder of any language
-PIP = (f"{sys.executable} -m venv venv", "venv/bin/pip install --quiet -r requirements.txt")
+PIP = "venv/bin/pip install --quiet -r requirements.txt"  # for libraries that conflict with those of pyproject.toml
 APICURIO = "io.apicurio:apicurio-registry-app:3.3.3:tar.gz:all"
 OLD_JAVA = {"java-0.11": "0.11.0.3", "java-1.0": "1.0.2", "java-1.1": "1.1.1", "java-2.0": "2.0.1", "java-2.1": "2.1.1"}
 KEYCLOAK = "org.keycloak:keycloak-quarkus-dist:26.7.3:zip"
@@ -44,50 +44,49 @@ class Language:
 
 LANGUAGES = {
     "java": Language(("java", "javac", "mvn"),
-                     jars=(f"org.apache.kafka:kafka-clients:{apache_kafka.VERSION}", "org.slf4j:slf4j-nop:1.7.36")),
+                     jars=(f"org.apache.kafka:kafka-clients:{apache_kafka.VERSION}", *NO_LOGGER)),
     "java-3": Language(("java", "javac", "mvn"), folder="java",
-                       jars=("org.apache.kafka:kafka-clients:3.9.1", "org.slf4j:slf4j-nop:1.7.36")),
+                       jars=("org.apache.kafka:kafka-clients:3.9.1", *NO_LOGGER)),
     **{name: Language(("java", "javac", "mvn"), folder="old-java",
-                      jars=(f"org.apache.kafka:kafka-clients:{version}", "org.slf4j:slf4j-nop:1.7.36"))
+                      jars=(f"org.apache.kafka:kafka-clients:{version}", *NO_LOGGER))
        for name, version in OLD_JAVA.items()},
-    "ansible": Language((), fetch=PIP, checkout="ANSIBLE_KAFKA_ADMIN"),
+    "ansible": Language((), fetch=("python3 -m venv venv", PIP), checkout="ANSIBLE_KAFKA_ADMIN"),
+    # The latest Flink for which there is a Kafka connector.
     "flink": Language(("java", "javac", "mvn"), build="javac -proc:none -cp jars/* CopyOnce.java",
-                      jars=("org.apache.flink:flink-clients:2.2.1", "org.apache.flink:flink-connector-base:2.2.1",
-                            "org.apache.flink:flink-connector-kafka:5.0.0-2.2", "org.slf4j:slf4j-simple:1.7.36")),
+                      jars=("org.apache.flink:flink-clients:2.3.0", "org.apache.flink:flink-connector-base:2.3.0",
+                            "org.apache.flink:flink-connector-kafka:5.1.0-2.3", *LOGGER)),
     "streams-eos": Language(("java", "javac", "mvn"), folder="streams", build="javac -cp jars/* CountOnce.java",
-                            jars=(f"org.apache.kafka:kafka-streams:{apache_kafka.VERSION}", "org.slf4j:slf4j-simple:1.7.36")),
+                            jars=(f"org.apache.kafka:kafka-streams:{apache_kafka.VERSION}", *LOGGER)),
     "streams": Language(("java", "javac", "mvn"),
-                        jars=(f"org.apache.kafka:kafka-streams:{apache_kafka.VERSION}", "org.slf4j:slf4j-nop:1.7.36")),
+                        jars=(f"org.apache.kafka:kafka-streams:{apache_kafka.VERSION}", *NO_LOGGER)),
     "connect": Language(("java", "javac", "mvn"),
-                        jars=("org.apache.kafka:connect-runtime:4.3.2", "org.apache.kafka:connect-file:4.3.2",
-                              "org.slf4j:slf4j-nop:1.7.36")),
+                        jars=(f"org.apache.kafka:connect-runtime:{apache_kafka.VERSION}",
+                              f"org.apache.kafka:connect-file:{apache_kafka.VERSION}", *NO_LOGGER)),
     "tools": Language(("java", "javac", "mvn"),
                       jars=(f"org.apache.kafka:kafka-tools:{apache_kafka.VERSION}", *apache_kafka.LIBRARIES)),
-    "mirror": Language(("java", "mvn"), uses=("tools",),
-                       jars=("org.apache.kafka:connect-mirror:4.3.2", "org.apache.kafka:connect-runtime:4.3.2",
-                             "org.slf4j:slf4j-simple:1.7.36")),
+    "mirror": Language(("java", "mvn"), uses=("tools",), jars=tuple(apache_kafka.MIRROR_MAKER)),
     "from-kafka": Language(("java", "javac", "mvn"), folder="mirror", uses=("tools", "streams-eos"),
                            build="javac -cp ../streams-eos/jars/* -d . ../streams-eos/CountOnce.java"),
     "kafka-2.8": Language(("java", "mvn"), folder="mirror",
-                          jars=("org.apache.kafka:kafka_2.13:2.8.2", "org.slf4j:slf4j-simple:1.7.30")),
+                          jars=("org.apache.kafka:kafka_2.13:2.8.2", *LOGGER)),
     "kafka-3.9": Language(("java", "mvn"), folder="mirror",
-                          jars=("org.apache.kafka:kafka_2.13:3.9.1", "org.slf4j:slf4j-simple:1.7.36")),
+                          jars=("org.apache.kafka:kafka_2.13:3.9.1", *LOGGER)),
     "go": Language(("go",), fetch=("go mod tidy",), build="go build -o bin/ ./..."),
     "sarama-1.45": Language(("go",), folder="go", fetch=("go mod edit -require github.com/IBM/sarama@v1.45.2", "go mod tidy"),
                             build="go build -o bin/ ./sarama"),
     "franz-go-suite": Language(("go",), folder="go", fetch=("go mod tidy",),
                                build="go test -c -vet=off -o bin/kgo.test github.com/twmb/franz-go/pkg/kgo"),
     "node": Language(("node", "npm"), fetch=("npm install --no-audit --no-fund --ignore-scripts",)),
-    "oauth": Language(("node", "npm", "chromedriver", "jq"), uses=("tools", "python", "go"), build="go build -C ../go -o bin/ ./oauth",
+    "oauth": Language(("node", "npm", "chromedriver", "jq"), uses=("tools", "go"), build="go build -C ../go -o bin/ ./oauth",
                       fetch=("npm install --no-audit --no-fund --ignore-scripts",)),
-    "keycloak": Language(("java", "mvn"), folder="oauth", uses=("python",),
+    "keycloak": Language(("java", "mvn"), folder="oauth",
                          fetch=(f"mvn -q -B dependency:unpack -Dartifact={KEYCLOAK} -DoutputDirectory=server",)),
     "kafka-go-suite": Language(("go", "unshare", "ip"), folder="go", fetch=("go mod tidy",),
                                build="go test -c -vet=off -o bin/kafka-go.test github.com/segmentio/kafka-go"),
-    "python": Language((), fetch=PIP),
-    "changelogs": Language((), fetch=PIP),
-    "clickhouse": Language((), fetch=PIP),
-    "registry": Language(("java", "mvn"), fetch=(*PIP, f"mvn -q -B dependency:unpack -Dartifact={APICURIO} -DoutputDirectory=apicurio")),
+    "python": Language(()),
+    "changelogs": Language(("python3.14",), fetch=("python3.14 -m venv venv", PIP)),
+    "clickhouse": Language((), fetch=("python3 -m pip show --quiet chdb",)),
+    "registry": Language(("java", "mvn"), fetch=(f"mvn -q -B dependency:unpack -Dartifact={APICURIO} -DoutputDirectory=apicurio",)),
     "rust": Language(("cargo", "cc", "make"), fetch=("cargo fetch",), build="cargo build"),
     "librdkafka": Language(("cargo", "cc", "c++", "make", "javac"), uses=("tools",), fetch=("cargo fetch",), build="python3 build.py"),
 }
@@ -103,9 +102,6 @@ class Client:
     settings: Settings = Settings()  # of its cluster
     patience: int = 600  # seconds for all checks of one variant
 
-    def languages(self) -> list[str]:
-        return [self.language, *(["python"] if self.library or self.command.startswith(PYTHON) else [])]
-
 
 CLIENTS = {
     "java": Client("java", "java -cp jars/* Checks.java", library=True),
@@ -120,37 +116,37 @@ CLIENTS = {
     "sarama-1.45": Client("sarama-1.45", "bin/sarama", variants=("2.4.0", "2.8.0", "3.6.0"), library=True),
     "kafka-go": Client("go", "bin/segmentio", library=True),
     "kafkajs": Client("node", "node checks.js", library=True),
-    "confluent-kafka": Client("python", "venv/bin/python confluent.py", library=True),
-    "aiokafka": Client("python", "venv/bin/python aio.py", library=True),
+    "confluent-kafka": Client("python", "python3 confluent.py", library=True),
+    "aiokafka": Client("python", "python3 aio.py", library=True),
     "rdkafka": Client("rust", "target/debug/checks", library=True),
     "verifiable": Client("tools", "python3 verifiable.py", variants=("classic", "consumer")),
     "java-848": Client("java", "java -cp jars/* NewGroups.java"),
     "java-share": Client("java", "java -cp jars/* ShareWorkers.java"),
-    "confluent-kafka-848": Client("python", "venv/bin/python new_groups.py"),
-    "confluent-kafka-slow": Client("python", "venv/bin/python slow_responses.py"),
-    "confluent-kafka-coordinator": Client("python", "venv/bin/python lost_coordinator.py"),
+    "confluent-kafka-848": Client("python", "python3 new_groups.py"),
+    "confluent-kafka-slow": Client("python", "python3 slow_responses.py"),
+    "confluent-kafka-coordinator": Client("python", "python3 lost_coordinator.py"),
     "franz-go-pattern": Client("go", "bin/pattern"),
     "sarama-replicas": Client("go", "bin/replicas"),
     "share-groups": Client("tools", "python3 share_groups.py"),
-    "copier": Client("tools", f"{PYTHON} ../python/exactly_once.py"),
-    "streams-eos": Client("streams-eos", f"{PYTHON} ../python/exactly_once.py"),
-    "flink": Client("flink", f"{PYTHON} ../python/exactly_once.py"),
+    "copier": Client("tools", "python3 -m exactly_once"),
+    "streams-eos": Client("streams-eos", "python3 -m exactly_once"),
+    "flink": Client("flink", "python3 -m exactly_once"),
     **{name: Client("changelogs", "venv/bin/python restore.py") for name in ("quix", "faust")},
-    "quotas": Client("tools", f"{PYTHON} quotas.py"),
-    "compaction-tester": Client("tools", f"{PYTHON} ../python/compaction_tester.py"),
+    "quotas": Client("tools", "python3 quotas.py"),
+    "compaction-tester": Client("tools", "python3 -m compaction_tester"),
     "franz-go-kills": Client("franz-go-suite", "python3 franz_suite.py"),
     "franz-go-suite": Client("franz-go-suite", "python3 franz_suite.py"),
     "kafka-go-suite": Client("kafka-go-suite", "unshare --net --map-root-user python3 kafka_go_suite.py", patience=1800),
-    "apicurio": Client("registry", "venv/bin/python apicurio.py"),
-    "clickhouse": Client("clickhouse", "venv/bin/python engine.py"),
+    "apicurio": Client("registry", "python3 apicurio.py"),
+    "clickhouse": Client("clickhouse", "python3 engine.py"),
     "librdkafka-suite": Client("librdkafka", "python3 suite.py", variants=("classic", "consumer", "share"),
                                settings=Settings(partitions=4, racks=True), patience=3600),
     "librdkafka-noautocreate": Client("librdkafka", "python3 suite.py", variants=("classic", "consumer"),
                                       settings=Settings(partitions=4, creates_topics=False)),
     "tools": Client("tools", "python3 commands.py"),
-    "from-kafka": Client("from-kafka", f"{PYTHON} from_kafka.py", patience=1800),
-    "from-kafka-2.8": Client("kafka-2.8", f"{PYTHON} from_old_kafka.py"),
-    "from-kafka-3.9": Client("kafka-3.9", f"{PYTHON} from_old_kafka.py"),
+    "from-kafka": Client("from-kafka", "python3 from_kafka.py", patience=1800),
+    "from-kafka-2.8": Client("kafka-2.8", "python3 from_old_kafka.py"),
+    "from-kafka-3.9": Client("kafka-3.9", "python3 from_old_kafka.py"),
     "oauth": Client("oauth", "python3 -B run.py", variants=("provider", "kafka")),
     "keycloak": Client("keycloak", "python3 -B run.py", variants=("keycloak",), patience=900),
     "mirror-maker": Client("mirror", "python3 move.py", beside_kafka=True),
@@ -231,7 +227,7 @@ def environment_for(cluster: Cluster, bootstrap: str) -> dict[str, str]:
 
 def make_compacted(cluster: Cluster, bootstrap: str, directory: pathlib.Path) -> str:
     """The offsets that are left in the topic `compacted`, which a library reads."""
-    done = subprocess.run([PYTHON, "make_compacted.py"], cwd=prepare("python", directory), env=environment_for(cluster, bootstrap),
+    done = subprocess.run(["python3", "make_compacted.py"], cwd=prepare("python", directory), env=environment_for(cluster, bootstrap),
                           capture_output=True, text=True, check=False)
     if done.returncode != 0:
         raise Trouble(f"no compacted topic: {done.stderr.strip()[-1500:]}")
@@ -272,8 +268,7 @@ def run_all(names: list[str], chosen: argparse.Namespace) -> int:
     results: dict[str, str] = {}
     for name in names:
         try:
-            for language in CLIENTS[name].languages():
-                prepare(language, chosen.directory)
+            prepare(CLIENTS[name].language, chosen.directory)
         except Trouble as trouble:
             print(f"{name}: SKIPPED, {trouble}", flush=True)
             results[name] = "skipped"

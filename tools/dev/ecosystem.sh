@@ -7,6 +7,7 @@ dev_ecosystem() {
   local programs=()
   case " $* " in
     *" --differ "*)
+      use_python test
       build dev walrusd
       PYTHONPATH="$ROOT/tools/dev" exec "$ROOT/tests/differential/differ.py" --directory "$BUILD_ROOT/ecosystem" \
         --walrusd "$(program dev walrusd)" "$@"
@@ -17,5 +18,6 @@ dev_ecosystem() {
       programs=(--walrusd "$(program dev walrusd)")
       ;;
   esac
+  use_python ecosystem
   exec "$ROOT/tools/dev/ecosystem.py" --directory "$BUILD_ROOT/ecosystem" "${programs[@]}" "$@"
 }

@@ -70,7 +70,7 @@ class ProviderTest(NodeCase):
         (self.folder / "librdkafka").write_text(self.block("method=oidc") + f"ssl.ca.location={self.ca}\nhttps.ca.location={self.ca}")
         commands = {"java": ["java", f"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={self.issuer}/token", "-cp", "../tools/jars/*",
                              "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "Echo.java"],
-                    "librdkafka": ["../python/venv/bin/python", "echo.py"], "franz-go": ["../go/bin/oauth"]}
+                    "librdkafka": ["python3", "echo.py"], "franz-go": ["../go/bin/oauth"]}
         environment = os.environ | {"BOOTSTRAP": ",".join(f"127.0.0.1:{node.kafka_port}" for node in self.nodes), "no_proxy": "*",
                                     "TOKEN_URL": f"{self.issuer}/token", "SSL_CERT_FILE": str(self.ca)}
         for name, command in commands.items():

@@ -1,4 +1,4 @@
-"""Runs $VARIANT_test.py, which starts its own nodes, with Debian's Python and the harness of the other tests."""
+"""Runs $VARIANT_test.py, which starts its own nodes, with the harness of the other tests."""
 import os
 import pathlib
 import sys

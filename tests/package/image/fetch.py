@@ -11,14 +11,14 @@ from launch.servers import Trouble
 
 FETCHED = pathlib.Path(os.environ["BUILD"], "image-test")
 JARS = {"java": ["org.testcontainers:testcontainers-kafka:2.0.5", f"org.apache.kafka:kafka-clients:{apache_kafka.VERSION}",
-                 "org.slf4j:slf4j-simple:1.7.36"],
-        "zookeeper": ["org.apache.zookeeper:zookeeper:3.8.4", "io.dropwizard.metrics:metrics-core:4.1.12.1",
-                      "org.xerial.snappy:snappy-java:1.1.10.5"]}
+                 *apache_kafka.LOGGER],
+        "zookeeper": ["org.apache.zookeeper:zookeeper:3.10.0", "io.dropwizard.metrics:metrics-core:4.2.40",
+                      "org.xerial.snappy:snappy-java:1.1.10.13"]}
 CONDA = "micromamba create --quiet --yes --prefix ./tools -c conda-forge"
 PARTS = {
     "java": ["javac -cp jars/* Broker.java"],
     "node": ["npm install --prefix . --no-audit --no-fund --ignore-scripts @testcontainers/kafka@12 kafkajs@2"],
-    "python": [f"{sys.executable} -m venv venv", "venv/bin/pip install --quiet testcontainers==4.* packaging confluent-kafka==2.*"],
+    "python": [],
     "go": ["go mod tidy", "go build -o module ."],
     "kubernetes": [f"{CONDA} kubernetes-helm kubernetes-server kubernetes-client etcd"],
     "zookeeper": [],

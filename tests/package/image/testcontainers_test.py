@@ -38,7 +38,7 @@ class TestcontainersTest(unittest.TestCase):
         self.assertEqual(self.module("node", "node", "broker.mjs"), "hello\n")
 
     def test_python(self):
-        self.assertEqual(self.module("python", "venv/bin/python", "broker.py"), "hello\n")
+        self.assertEqual(self.module("python", "python3", "broker.py"), "hello\n")
 
     def test_go(self):
         self.assertEqual(self.module("go", "./module"), "hello\n")

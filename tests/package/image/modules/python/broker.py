@@ -1,7 +1,7 @@
 """Starts the image as an application's test would, and prints the record that it has written and read."""
 
 from confluent_kafka import Consumer, Producer
-from testcontainers.kafka import KafkaContainer
+from testcontainers.community.kafka import KafkaContainer
 
 with KafkaContainer("walrus:0.5.0-dev") as broker:
     servers = {"bootstrap.servers": broker.get_bootstrap_server()}
