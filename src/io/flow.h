@@ -52,21 +52,17 @@ using Kept = std::conditional_t<std::is_void_v<T>, std::monostate, T>;
 
 struct PromiseBase {
   Run* run = nullptr;
-  std::coroutine_handle<> caller = std::noop_coroutine();
+  std::coroutine_handle<> caller;  // null in the outermost flow
 
-  /// Gives `frame`, unless the flow has been cancelled: then no frame of it runs again.
-  std::coroutine_handle<> unless_cancelled(std::coroutine_handle<> frame) const noexcept;
+  /// `frame` runs as soon as the current frame is suspended.
+  void continue_with(std::coroutine_handle<> frame) const noexcept;
 
+  struct ToCaller : std::suspend_always {
+    const PromiseBase* promise;
+    void await_suspend(std::coroutine_handle<>) const noexcept { promise->continue_with(promise->caller); }
+  };
   std::suspend_always initial_suspend() noexcept { return {}; }
-  auto final_suspend() noexcept {
-    struct ToCaller {
-      std::coroutine_handle<> caller;
-      bool await_ready() noexcept { return false; }
-      std::coroutine_handle<> await_suspend(std::coroutine_handle<>) noexcept { return caller; }
-      void await_resume() noexcept {}
-    };
-    return ToCaller{unless_cancelled(caller)};
-  }
+  ToCaller final_suspend() noexcept { return {{}, this}; }
   [[noreturn]] void unhandled_exception() noexcept { std::terminate(); }
 };
 
@@ -109,10 +105,10 @@ class [[nodiscard]] Flow {
 
   bool await_ready() const { return false; }
   template <class Caller>
-  std::coroutine_handle<> await_suspend(std::coroutine_handle<Caller> caller) {
+  void await_suspend(std::coroutine_handle<Caller> caller) {
     frame_.promise().run = caller.promise().run;
     frame_.promise().caller = caller;
-    return frame_.promise().unless_cancelled(frame_);
+    frame_.promise().continue_with(frame_);
   }
   T await_resume() { return frame_.promise().take_result(); }
 
@@ -141,9 +137,12 @@ class Run : public std::enable_shared_from_this<Run> {
     on_end_ = std::move(on_end);
     resume(flow_.frame_);
   }
+  /// Frames take turns in this loop, and do not resume each other: GCC makes that a jump only in some builds, and in
+  /// the others the stack would grow with each flow that ends without waiting.
   void resume(std::coroutine_handle<> step) {
     const auto keep_alive = shared_from_this();
     step.resume();
+    while (next_ && !abandoned_) std::exchange(next_, nullptr).resume();
     if (!flow_.frame_.done()) return;
     flow_ = {};
     if (on_end_ && !abandoned_) on_end_();
@@ -153,15 +152,33 @@ class Run : public std::enable_shared_from_this<Run> {
   bool abandoned() const { return abandoned_; }
 
  private:
+  friend struct PromiseBase;
   Flow<> flow_;
+  std::coroutine_handle<> next_;
   Task on_end_;
   bool abandoned_ = false;
 };
 
-inline std::coroutine_handle<> PromiseBase::unless_cancelled(std::coroutine_handle<> frame) const noexcept {
-  if (run->abandoned()) return std::noop_coroutine();
-  return frame;
-}
+inline void PromiseBase::continue_with(std::coroutine_handle<> frame) const noexcept { run->next_ = frame; }
+
+// These two do not depend on the function that starts a step, so all steps with the same result share their code.
+template <class T>
+struct Step {
+  Run* run = nullptr;
+  std::coroutine_handle<> caller;  // once it is suspended
+  std::optional<Kept<T>> result;
+};
+
+template <class T>
+struct StepDone {
+  std::shared_ptr<Step<T>> step;
+
+  void operator()(auto&&... result) const {
+    if (step->run == nullptr || step->result) return;  // the flow has continued without this result
+    step->result.emplace(std::forward<decltype(result)>(result)...);
+    if (step->caller) step->run->resume(step->caller);
+  }
+};
 
 template <class T, class Start>
 class Completion {
@@ -177,11 +194,7 @@ class Completion {
     Run* const run = caller.promise().run;
     if (run->abandoned()) return true;
     step_->run = run;
-    start_([step = step_](auto&&... result) {
-      if (step->run == nullptr || step->result) return;  // the flow has continued without this result
-      step->result.emplace(std::forward<decltype(result)>(result)...);
-      if (step->caller) step->run->resume(step->caller);
-    });
+    start_(StepDone<T>{step_});
     step_->caller = caller;
     return !step_->result || run->abandoned();
   }
@@ -190,13 +203,8 @@ class Completion {
   }
 
  private:
-  struct Step {
-    Run* run = nullptr;
-    std::coroutine_handle<> caller;  // once it is suspended
-    std::optional<Kept<T>> result;
-  };
   Start start_;
-  std::shared_ptr<Step> step_ = std::make_shared<Step>();
+  std::shared_ptr<Step<T>> step_ = std::make_shared<Step<T>>();
 };
 
 }  // namespace flow_detail
@@ -208,10 +216,7 @@ auto completion(Start start) {
   return flow_detail::Completion<T, Start>(std::move(start));
 }
 
-inline Flow<> delay(Loop& loop, Duration time) {
-  Timer timer;
-  co_await completion<void>([&](auto done) { timer = loop.after(time, std::move(done)); });
-}
+Flow<> delay(Loop& loop, Duration time);
 
 /// A step that lets the loop run the tasks which are queued already.
 inline auto next_turn(Loop& loop) {

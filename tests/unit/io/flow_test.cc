@@ -27,6 +27,19 @@ Flow<> add_up(ManualSteps& steps, int& sum) {
   for (int i = 0; i < 3; ++i) sum += co_await steps.step();
 }
 
+Flow<int> one_at_once() { co_return 1; }
+
+Flow<> count_without_waiting(int& count, int times) {
+  for (int i = 0; i < times; ++i) count += co_await one_at_once();
+}
+
+TEST(Flow, TheStackDoesNotGrowWithFlowsThatEndWithoutWaiting) {
+  int count = 0;
+  RunningFlow flow;
+  flow.start(count_without_waiting(count, 500'000));
+  EXPECT_EQ(count, 500'000);
+}
+
 TEST(Flow, GoesOnInsideTheCallbackThatEndsAStep) {
   ManualSteps steps;
   int sum = 0;
