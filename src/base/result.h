@@ -13,11 +13,10 @@ using Result = std::expected<T, Error>;
 using Status = Result<void>;
 
 /// Shorthand for the failing return: `return fail(ErrorCode::kIo, "rename: ...")`.
-inline std::unexpected<Error> fail(ErrorCode code, std::string detail = {}) {
-  return std::unexpected<Error>(Error{code, std::move(detail)});
-}
-
-inline std::unexpected<Error> fail(Error error) { return std::unexpected<Error>(std::move(error)); }
+/// Cold and not inline: thousands of places call it, and the compiler then spends little time and code on each.
+[[gnu::cold]] std::unexpected<Error> fail(ErrorCode code, const char* detail = "");
+[[gnu::cold]] std::unexpected<Error> fail(ErrorCode code, std::string detail);
+[[gnu::cold]] std::unexpected<Error> fail(const Error& error);
 
 }  // namespace walrus
 

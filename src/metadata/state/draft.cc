@@ -13,6 +13,14 @@ ViewPtr Draft::publish() {
   return std::make_shared<const View>(*this);
 }
 
+View::Stripe& Draft::stripe_for_writing(std::string_view name) { return for_writing(stripes_[stripe_of(name)]); }
+std::map<NodeId, NodeInfo>& Draft::nodes_for_writing() { return for_writing(nodes_); }
+std::map<PartitionId, DeletedPartition>& Draft::deleted_for_writing() { return for_writing(deleted_); }
+DiskUses& Draft::disk_uses_for_writing() { return for_writing(disk_uses_); }
+Backup& Draft::backup_for_writing() { return for_writing(backup_); }
+Mirrors& Draft::mirrors_for_writing() { return for_writing(mirrors_); }
+Transactions& Draft::transactions_for_writing() { return for_writing(transactions_); }
+
 void Draft::count_partition(const PartitionInfo* before, const PartitionInfo* after) {
   const auto own_cost = [](const PartitionInfo* one) { return one != nullptr ? cost_of(*one) : TableUse(); };
   const auto of_segments = [](const PartitionInfo* one) {

@@ -42,14 +42,14 @@ class Draft : public View {
   void put_partition(PartitionPtr partition);
   /// REQUIRES: it has no cursors.
   void erase_partition(const PartitionInfo& partition);
-  Stripe& stripe_for_writing(std::string_view name) { return for_writing(stripes_[stripe_of(name)]); }
+  Stripe& stripe_for_writing(std::string_view name);
   Ids& ids_for_writing(auto id) { return for_writing(ids_[stripe_of(id)]); }
-  std::map<NodeId, NodeInfo>& nodes_for_writing() { return for_writing(nodes_); }
-  std::map<PartitionId, DeletedPartition>& deleted_for_writing() { return for_writing(deleted_); }
-  DiskUses& disk_uses_for_writing() { return for_writing(disk_uses_); }
-  Backup& backup_for_writing() { return for_writing(backup_); }
-  Mirrors& mirrors_for_writing() { return for_writing(mirrors_); }
-  Transactions& transactions_for_writing() { return for_writing(transactions_); }
+  std::map<NodeId, NodeInfo>& nodes_for_writing();
+  std::map<PartitionId, DeletedPartition>& deleted_for_writing();
+  DiskUses& disk_uses_for_writing();
+  Backup& backup_for_writing();
+  Mirrors& mirrors_for_writing();
+  Transactions& transactions_for_writing();
   /// Replaces `part` by a copy, unless no view shares it; a null part is created. The object that contains `part` must
   /// be writable. References into the part that was replaced are invalid afterwards.
   template <class Part>

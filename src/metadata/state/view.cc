@@ -50,7 +50,10 @@ const SegmentInfo* PartitionInfo::segment_at(Offset offset) const {
 
 View::View()
     : nodes_(std::make_shared<const std::map<NodeId, NodeInfo>>()),
-      deleted_(std::make_shared<const std::map<PartitionId, DeletedPartition>>()) {
+      deleted_(std::make_shared<const std::map<PartitionId, DeletedPartition>>()),
+      segments_led_(std::make_shared<const SegmentsLed>()),
+      open_replicas_(std::make_shared<const OpenReplicas>()),
+      disk_uses_(std::make_shared<const DiskUses>()) {
   stripes_.fill(std::make_shared<const Stripe>());
   ids_.fill(std::make_shared<const Ids>());
 }
@@ -128,6 +131,10 @@ bool View::stays(NodeId id) const {
 bool View::original(const SegmentInfo& segment, NodeId node) const {
   const NodeInfo* info = find_node(node);
   return info != nullptr && info->incarnation < segment.epoch.value();
+}
+
+PartitionIterator<View::Stripe> View::partitions(std::string_view after) const {
+  return {std::span(stripes_).subspan(after.empty() ? 0 : stripe_of(after)), after};
 }
 
 std::vector<const PartitionInfo*> View::all_partitions() const {

@@ -236,9 +236,7 @@ class View {
   }
   /// All partitions, or those that follow the name `after`. So a scan can resume in a later view, also if the partition
   /// that it has visited last is gone.
-  PartitionIterator<Stripe> partitions(std::string_view after = {}) const {
-    return {std::span(stripes_).subspan(after.empty() ? 0 : stripe_of(after)), after};
-  }
+  PartitionIterator<Stripe> partitions(std::string_view after = {}) const;
   std::size_t partition_count() const { return usage_[Table::kPartitions].entries; }
   /// Ordered by id.
   std::vector<const PartitionInfo*> all_partitions() const;
@@ -289,9 +287,9 @@ class View {
   Version producer_snapshots_since_ = 0;
   std::shared_ptr<const std::map<NodeId, NodeInfo>> nodes_;
   std::shared_ptr<const std::map<PartitionId, DeletedPartition>> deleted_;
-  std::shared_ptr<const SegmentsLed> segments_led_ = std::make_shared<const SegmentsLed>();
-  std::shared_ptr<const OpenReplicas> open_replicas_ = std::make_shared<const OpenReplicas>();
-  std::shared_ptr<const DiskUses> disk_uses_ = std::make_shared<const DiskUses>();
+  std::shared_ptr<const SegmentsLed> segments_led_;
+  std::shared_ptr<const OpenReplicas> open_replicas_;
+  std::shared_ptr<const DiskUses> disk_uses_;
   std::shared_ptr<const Backup> backup_;    // null until a node has a --bucket
   std::shared_ptr<const Mirrors> mirrors_;  // null before the first mirror
   std::shared_ptr<const Access> access_;
