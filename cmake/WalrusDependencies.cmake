@@ -6,13 +6,9 @@ pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 if(WALRUS_PORTABLE)
   add_library(fmt::fmt INTERFACE IMPORTED)
   target_compile_definitions(fmt::fmt INTERFACE FMT_HEADER_ONLY)
-  add_library(spdlog::spdlog INTERFACE IMPORTED)
-  # In a namespace of its own: a program that links our libraries may have another version of it.
-  target_compile_definitions(spdlog::spdlog INTERFACE SPDLOG_FMT_EXTERNAL spdlog=walrus_spdlog)
   set(Protobuf_USE_STATIC_LIBS ON)
 else()
   find_package(fmt REQUIRED)
-  find_package(spdlog REQUIRED)
 endif()
 
 if(client IN_LIST WALRUS_COMPONENTS)
@@ -21,7 +17,7 @@ if(client IN_LIST WALRUS_COMPONENTS)
 endif()
 
 if(store IN_LIST WALRUS_COMPONENTS)
-  find_package(Boost 1.81 REQUIRED)
+  find_package(Boost 1.81 REQUIRED CONFIG)
   pkg_check_modules(URING REQUIRED IMPORTED_TARGET liburing)
 endif()
 

@@ -1,16 +1,16 @@
 #include "base/log.h"
 
 #include <fmt/chrono.h>
-#include <spdlog/sinks/basic_file_sink.h>
-#include <spdlog/sinks/dist_sink.h>
-#include <spdlog/sinks/stdout_color_sinks.h>
-#include <spdlog/spdlog.h>
 
 #include <atomic>
+#include <cerrno>
 #include <chrono>
 #include <deque>
-#include <memory>
+#include <fcntl.h>
+#include <filesystem>
 #include <mutex>
+#include <system_error>
+#include <unistd.h>
 #include <utility>
 
 #include "base/log_control.h"
@@ -18,28 +18,18 @@
 namespace walrus::log {
 namespace {
 
-constexpr const char* kPattern = "%Y-%m-%dT%H:%M:%S.%e%z %^%l%$ %v";
-
-/// The file, which may be reopened while others write to it.
+/// Lines are appended with one write() each, so threads need no lock, and none is lost in a buffer at a crash.
 struct File {
   std::string path;
-  std::shared_ptr<spdlog::sinks::dist_sink_mt> sink = std::make_shared<spdlog::sinks::dist_sink_mt>();
+  std::atomic<int> descriptor = -1;  // keeps its number when the file is reopened
 };
 File& log_file() {
-  static File file;
-  return file;
+  static auto* const file = new File;  // never destroyed: a store that is closed at exit() may still write to it
+  return *file;
 }
 File& audit_file() {
-  static File file;
-  return file;
-}
-
-std::shared_ptr<spdlog::logger> make_logger(spdlog::sink_ptr sink) {
-  auto logger = std::make_shared<spdlog::logger>("walrus", std::move(sink));
-  logger->set_pattern(kPattern);
-  logger->set_level(spdlog::level::trace);
-  logger->flush_on(spdlog::level::info);
-  return logger;
+  static auto* const file = new File;
+  return *file;
 }
 
 constexpr std::size_t kRecentLines = 1'000;
@@ -55,7 +45,7 @@ struct Control {
   std::deque<std::string> recent;
 };
 Control& control() {
-  static auto* const instance = new Control;  // never destroyed, as logger()
+  static auto* const instance = new Control;  // never destroyed, as log_file()
   return *instance;
 }
 
@@ -68,53 +58,54 @@ void keep_line(Level level, std::string_view message) {
   if (control().recent.size() > kRecentLines) control().recent.pop_front();
 }
 
-std::shared_ptr<spdlog::logger>& logger() {
-  // Never destroyed: a store that is closed at exit() may still write to it.
-  static auto* const instance = new auto(make_logger(std::make_shared<spdlog::sinks::stderr_color_sink_mt>()));
-  return *instance;
-}
-
-/// Null: the lines go to logger(). Earlier redirections are kept, since other threads may be calling them.
+/// Null: the lines go to the file or to stderr. Earlier redirections are kept, since other threads may be calling them.
 struct Redirection {
   Sink sink;
   const Redirection* earlier = nullptr;
 };
 std::atomic<const Redirection*> redirection = nullptr;
 
-/// Null while audit lines go to the main log.
-std::shared_ptr<spdlog::logger>& audit_logger() {
-  static std::shared_ptr<spdlog::logger> instance;
-  return instance;
-}
-
 Status open_again(File& file) {
   if (file.path.empty()) return {};
-  try {
-    auto fresh = std::make_shared<spdlog::sinks::basic_file_sink_mt>(file.path);
-    fresh->set_pattern(kPattern);
-    file.sink->set_sinks({std::move(fresh)});
-  } catch (const spdlog::spdlog_ex& error) {
-    return fail(ErrorCode::kIo, fmt::format("log file {}: {}", file.path, error.what()));
+  std::error_code ignored;  // open() tells what is wrong
+  std::filesystem::create_directories(std::filesystem::path(file.path).parent_path(), ignored);
+  const int opened = ::open(file.path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
+  if (opened < 0) {
+    return fail(ErrorCode::kIo, fmt::format("log file {}: {}", file.path, std::generic_category().message(errno)));
+  }
+  if (file.descriptor < 0) {
+    file.descriptor = opened;
+  } else {
+    ::dup3(opened, file.descriptor, O_CLOEXEC);
+    ::close(opened);
   }
   return {};
 }
 
-spdlog::level::level_enum to_spdlog(Level level) {
-  switch (level) {
-    case Level::kTrace:
-      return spdlog::level::trace;
-    case Level::kDebug:
-      return spdlog::level::debug;
-    case Level::kInfo:
-      return spdlog::level::info;
-    case Level::kWarn:
-      return spdlog::level::warn;
-    case Level::kError:
-      return spdlog::level::err;
-    case Level::kOff:
-      break;
+bool write_all(int descriptor, std::string_view text) {
+  while (!text.empty()) {
+    const ssize_t written = ::write(descriptor, text.data(), text.size());
+    if (written < 0 && errno != EINTR) return false;
+    if (written > 0) text.remove_prefix(static_cast<std::size_t>(written));
   }
-  return spdlog::level::off;
+  return true;
+}
+
+std::string format_line(Level level, std::string_view message) {
+  using std::chrono::system_clock;
+  const system_clock::time_point now = system_clock::now();
+  const std::tm local = fmt::localtime(system_clock::to_time_t(now));
+  const long offset_minutes = std::abs(local.tm_gmtoff) / 60;
+  return fmt::format("{:%FT%T}.{:03}{}{:02}:{:02} {} {}\n", local,
+                     now.time_since_epoch() / std::chrono::milliseconds(1) % 1'000, local.tm_gmtoff < 0 ? '-' : '+',
+                     offset_minutes / 60, offset_minutes % 60, level == Level::kWarn ? "warning" : name_of(level),
+                     message);
+}
+
+/// To stderr if there is no file, or if it does not take the line.
+void append(const File& file, Level level, std::string_view message) {
+  const std::string line = format_line(level, message);
+  if (file.descriptor < 0 || !write_all(file.descriptor, line)) write_all(STDERR_FILENO, line);
 }
 
 }  // namespace
@@ -135,21 +126,17 @@ Status configure(Level level, const std::string& file) {
   keeps_recent_lines = true;
   if (file.empty()) return {};
   log_file().path = file;
-  WALRUS_TRY(open_again(log_file()));
-  logger() = make_logger(log_file().sink);
-  return {};
+  return open_again(log_file());
 }
 
 Status configure_audit(const std::string& file) {
   audit_file().path = file;
-  WALRUS_TRY(open_again(audit_file()));
-  audit_logger() = make_logger(audit_file().sink);
-  return {};
+  return open_again(audit_file());
 }
 
 void audit(std::string_view message) {
-  if (audit_logger()) {
-    audit_logger()->log(spdlog::level::info, message);
+  if (audit_file().descriptor >= 0) {
+    append(audit_file(), Level::kInfo, message);
   } else if (configured_level() <= Level::kInfo) {
     write(Level::kInfo, fmt::format("audit: {}", message));
   }
@@ -194,10 +181,12 @@ void redirect(Sink sink) { redirection = new Redirection{std::move(sink), redire
 
 void write(Level level, std::string_view message) {
   if (const Redirection* to = redirection; to != nullptr && to->sink) return to->sink(level, message);
-  logger()->log(to_spdlog(level), message);
+  append(log_file(), level, message);
   if (level >= Level::kInfo && keeps_recent_lines) keep_line(level, message);
 }
 
-void flush() { logger()->flush(); }
+void write_formatted(Level level, fmt::string_view format, fmt::format_args args) {
+  write(level, fmt::vformat(format, args));
+}
 
 }  // namespace walrus::log

@@ -1,5 +1,5 @@
 // Logging for people: one line per event, "time level message", to stderr or a file. Levels by `WALRUS_LOG`.
-// Thread-safe. Never on the hot path. The formatting library is fmt; its sink is spdlog (log.cc only).
+// Thread-safe. Never on the hot path.
 #pragma once
 
 #include <fmt/core.h>
@@ -33,23 +33,25 @@ void audit(std::string_view message);
 
 bool enabled(Level level);
 void write(Level level, std::string_view message);
-void flush();
+
+/// What the functions below share, so that each call of them compiles to little code.
+void write_formatted(Level level, fmt::string_view format, fmt::format_args args);
 
 template <class... Args>
 void debug(fmt::format_string<Args...> format, Args&&... args) {
-  if (enabled(Level::kDebug)) write(Level::kDebug, fmt::format(format, std::forward<Args>(args)...));
+  if (enabled(Level::kDebug)) write_formatted(Level::kDebug, format, fmt::make_format_args(args...));
 }
 template <class... Args>
 void info(fmt::format_string<Args...> format, Args&&... args) {
-  if (enabled(Level::kInfo)) write(Level::kInfo, fmt::format(format, std::forward<Args>(args)...));
+  if (enabled(Level::kInfo)) write_formatted(Level::kInfo, format, fmt::make_format_args(args...));
 }
 template <class... Args>
 void warn(fmt::format_string<Args...> format, Args&&... args) {
-  if (enabled(Level::kWarn)) write(Level::kWarn, fmt::format(format, std::forward<Args>(args)...));
+  if (enabled(Level::kWarn)) write_formatted(Level::kWarn, format, fmt::make_format_args(args...));
 }
 template <class... Args>
 void error(fmt::format_string<Args...> format, Args&&... args) {
-  if (enabled(Level::kError)) write(Level::kError, fmt::format(format, std::forward<Args>(args)...));
+  if (enabled(Level::kError)) write_formatted(Level::kError, format, fmt::make_format_args(args...));
 }
 
 }  // namespace walrus::log

@@ -216,7 +216,6 @@ void Server::await_signal() {
     }
     if (stop_.in_flight()) {
       log::warn("signal {} again: exiting immediately", number);
-      log::flush();
       std::_Exit(128 + number);
     }
     log::info("signal {}: stopping", number);

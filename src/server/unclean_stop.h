@@ -11,7 +11,6 @@ inline constexpr int kExitAfterUncleanStop = 1;
 
 [[noreturn]] inline void exit_after_stop_timeout() {
   log::error("the clean stop timed out; exiting, the next start replays the WAL");
-  log::flush();
   std::_Exit(kExitAfterUncleanStop);
 }
 

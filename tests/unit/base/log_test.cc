@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
+#include <ctime>
 #include <fstream>
 #include <sstream>
 
@@ -31,13 +33,24 @@ TEST(Log, AFileGetsWhatIsAtOrAboveItsLevel) {
   log::debug("not {}", "seen");
   log::info("seen {}", 1);
   log::error("seen {}", 2);
-  log::flush();
   const std::string text = content(path);
   EXPECT_EQ(text.find("not seen"), std::string::npos);
   EXPECT_NE(text.find("info seen 1"), std::string::npos);
   EXPECT_NE(text.find("error seen 2"), std::string::npos);
   ASSERT_TRUE(log::configure(log::Level::kInfo, ""));
   std::remove(path.c_str());
+}
+
+TEST(LogDeathTest, ALineThatTheFileDoesNotTakeGoesToStderrWithItsLocalTime) {
+  const auto log_to_a_full_disk = [] {
+    ::setenv("TZ", "<-0330>3:30", 1);
+    ::tzset();
+    (void)log::configure(log::Level::kInfo, "/dev/full");
+    log::warn("no {}", "room");
+    std::_Exit(0);
+  };
+  EXPECT_EXIT(log_to_a_full_disk(), testing::ExitedWithCode(0),
+              "^[0-9-]{10}T[0-9:]{8}\\.[0-9]{3}-03:30 warning no room\n$");
 }
 
 TEST(Log, AFileThatCannotBeOpenedIsAnError) {
