@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25...4.4)  # written for 4.4; packages and the image are built with Debian 12's
+cmake_minimum_required(VERSION 4.4)
 project(walrus VERSION 0.5.0 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 23)
@@ -21,6 +21,10 @@ if(PROJECT_IS_TOP_LEVEL)
   set(WALRUS_COMPONENTS client store server tests CACHE STRING "What is built")
 elseif(NOT DEFINED WALRUS_COMPONENTS)  # as part of another project (FetchContent), which may name one of the two
   set(WALRUS_COMPONENTS client store)
+endif()
+
+if(NOT WALRUS_FUZZ AND NOT (CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 16))
+  message(FATAL_ERROR "Walrus needs GCC 16 or later, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}")
 endif()
 
 if(WALRUS_PORTABLE AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)  # protection of the control flow, as in Debian's packages

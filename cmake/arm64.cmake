@@ -1,7 +1,7 @@
-# Builds for 64-bit ARM on another processor, against the Debian packages that tools/dev/sysroot.sh has unpacked.
+# Builds for 64-bit ARM on another processor, with the compiler and the libraries that tools/dev/sysroot.sh has unpacked.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
-set(CMAKE_CXX_COMPILER_TARGET aarch64-linux-gnu)
+set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)
 set(CMAKE_SYSROOT $ENV{ARM64_SYSROOT})
 set(CMAKE_CROSSCOMPILING_EMULATOR qemu-aarch64 -L ${CMAKE_SYSROOT})
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <array>
@@ -38,35 +37,8 @@
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/result.h"
+#include "compiled_format.h"
+#include "io/flow.h"
 #include "metadata.pb.h"
+#include "metadata/state/view.h"
 #include "peer.pb.h"
-
-namespace walrus::precompiled {
-
-// Never called. The templates that these use are instantiated here once, and not again in each module.
-template <class Json>
-std::string use_json(const std::string& text) {
-  Json json = Json::parse(text);
-  json["list"].push_back(
-      {{"text", text}, {"name", "literal"}, {"count", std::uint64_t{1}}, {"number", 1}, {"flag", true}});
-  json["text"] = json.value("text", text) + json.at("text").template get<std::string>();
-  json["count"] = json.value("count", std::uint64_t{0});
-  for (const auto& item : json.items()) json.push_back(item.value());
-  return json.dump() + Json::parse(std::string_view(text), nullptr, false).dump() + Json::array().dump();
-}
-
-inline Result<std::string> use_templates(const std::string& text, const Status& status) {
-  WALRUS_TRY(status);
-  std::vector<std::string> texts{use_json<nlohmann::json>(text), use_json<nlohmann::ordered_json>(text)};
-  texts.push_back(std::filesystem::path(text).string());
-  texts.push_back(text);
-  const std::map<std::string, std::string> map{{text, text}};
-  const std::set<std::string> set{text};
-  const std::optional<std::string> maybe = text;
-  const std::function<void()> function;
-  const std::move_only_function<void()> callback;
-  return fmt::format("{} {} {} {} {} {} {} {} {} {}", text, std::string_view(text), "literal", 1, 1U, std::int64_t{1},
-                     std::uint64_t{1}, Offset{}, NodeId{}, fmt::join(texts, ""));
-}
-
-}  // namespace walrus::precompiled

@@ -2,8 +2,11 @@
 // runs out. Depends on the standard library only.
 #pragma once
 
-#if __cplusplus <= 202002L
-#error "Walrus needs C++23: compile with -std=c++23, by g++ 12, clang 19 or later"
+#include <version>
+
+// Earlier releases of libstdc++ lay out std::move_only_function differently than the library does.
+#if __cplusplus <= 202002L || _GLIBCXX_RELEASE < 16
+#error "Walrus needs C++23 and the standard library of GCC 16 or later: compile with g++ -std=c++23"
 #include <stop here: more errors would only follow from that one>
 #endif
 
@@ -13,16 +16,6 @@
 #include <string_view>
 
 namespace walrus::store {
-
-// libstdc++ 16 has changed the layout of std::move_only_function, so a program and a library from different sides of
-// that version corrupt each other's memory. The library defines only its own side's symbol, and they do not link.
-#if defined(_GLIBCXX_RELEASE) && _GLIBCXX_RELEASE >= 16
-extern "C" const char walrus_must_be_built_by_gcc_16_or_later_like_the_program;
-[[gnu::used]] static const char* const kAbi = &walrus_must_be_built_by_gcc_16_or_later_like_the_program;
-#else
-extern "C" const char walrus_must_be_built_by_gcc_15_or_earlier_like_the_program;
-[[gnu::used]] static const char* const kAbi = &walrus_must_be_built_by_gcc_15_or_earlier_like_the_program;
-#endif
 
 /// For programs to branch on. The numbers never change their meaning; new ones may be added.
 enum class ErrorCode : std::uint8_t {

@@ -1,1 +1,1 @@
-walrus_module(cleaner PUBLIC walrus_sealed)
+walrus_module(cleaner COLD PUBLIC walrus_sealed)

@@ -1,1 +1,1 @@
-walrus_module(consumer_groups PUBLIC walrus_metadata)
+walrus_module(consumer_groups COLD PUBLIC walrus_metadata)

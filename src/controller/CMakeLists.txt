@@ -1,1 +1,1 @@
-walrus_module(controller PUBLIC walrus_metadata walrus_replication PRIVATE walrus_protocol)
+walrus_module(controller COLD PUBLIC walrus_metadata walrus_replication PRIVATE walrus_protocol)

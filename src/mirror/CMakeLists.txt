@@ -1,1 +1,1 @@
-walrus_module(mirror PUBLIC walrus_kafka_protocol walrus_broker walrus_admin)
+walrus_module(mirror COLD PUBLIC walrus_kafka_protocol walrus_broker walrus_admin)

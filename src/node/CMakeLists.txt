@@ -1,1 +1,1 @@
-walrus_module(node PUBLIC walrus_text walrus_kafka walrus_mirror walrus_controller walrus_backup_service walrus_cleaner)
+walrus_module(node COLD PUBLIC walrus_text walrus_kafka walrus_mirror walrus_controller walrus_backup_service walrus_cleaner)

@@ -1,1 +1,1 @@
-walrus_module(object_store PUBLIC walrus_io walrus_http_client PRIVATE walrus_security nlohmann_json::nlohmann_json)
+walrus_module(object_store COLD PUBLIC walrus_io walrus_http_client PRIVATE walrus_security nlohmann_json::nlohmann_json)

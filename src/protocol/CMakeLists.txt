@@ -1,5 +1,5 @@
 walrus_module(protocol PUBLIC walrus_base)
 if(server IN_LIST WALRUS_COMPONENTS)
-  walrus_proto(peer peer.proto handshake.proto liveness.proto replication.proto tokens.proto)
+  walrus_proto(peer data_path peer.proto handshake.proto liveness.proto replication.proto tokens.proto)
   target_link_libraries(walrus_protocol PUBLIC walrus_peer_proto)
 endif()

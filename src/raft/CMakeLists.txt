@@ -1,1 +1,1 @@
-walrus_module(raft PUBLIC walrus_io walrus_protocol PRIVATE PkgConfig::RAFT)
+walrus_module(raft COLD PUBLIC walrus_io walrus_protocol PRIVATE PkgConfig::RAFT)

@@ -1,1 +1,1 @@
-walrus_module(transactions PUBLIC walrus_producers)
+walrus_module(transactions COLD PUBLIC walrus_producers)

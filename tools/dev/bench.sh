@@ -70,8 +70,8 @@ needs_node() {
   done
 }
 
-# These counts do not depend on the load of the machine, so the gate checks them. All that they count is optimized in
-# the preset dev, too.
+# These counts do not depend on the load of the machine, so the gate checks them. They are those of the preset dev, whose
+# programs are less optimized than the packages'.
 bench_budget() {
   build dev walrus-budget
   "$(program dev walrus-budget)" --budget "$ROOT/tests/budget/budget.txt" --device-budget "$ROOT/tests/budget/device.txt" \

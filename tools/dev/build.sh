@@ -3,7 +3,7 @@
 
 BUILD_ROOT=${WALRUS_BUILD_DIR:-$ROOT/build}
 JOBS=${WALRUS_JOBS:-$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)}
-# With jemalloc and huge pages clang takes an eighth less time.
+# With jemalloc and huge pages, the compiler and clang-tidy take less time.
 FAST_MALLOC=(env LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always)
 
 build_dir() { printf '%s/%s\n' "$BUILD_ROOT" "$1"; }
@@ -21,7 +21,7 @@ compiler_launcher() {
 
 # configure <preset>: runs CMake only if its input or the installed packages have changed. Ninja watches CMake's own files.
 configure() {
-  local preset=$1 dir stamp input launcher definitions=()
+  local preset=$1 dir stamp input launcher compiler definitions=()
   dir=$(build_dir "$preset")
   stamp=$dir/dev.configured
   launcher=$(compiler_launcher)
@@ -30,8 +30,10 @@ configure() {
   fi
   # shellcheck disable=SC2206  # the flags are words
   definitions+=(${WALRUS_CMAKE_FLAGS:-})
-  input="$preset $launcher ${definitions[*]} $(cksum <CMakePresets.json) $(! has_packages bench || printf bench)"
+  compiler=$(g++ -dumpfullversion)
+  input="$compiler $preset $launcher ${definitions[*]} $(cksum <CMakePresets.json) $(! has_packages bench || printf bench)"
   if [ -f "$dir/build.ninja" ] && [ "$(cat "$stamp" 2>/dev/null)" = "$input" ]; then return; fi
+  [[ $(cat "$stamp" 2>/dev/null) == "$compiler "* ]] || rm -rf "$dir"  # what another compiler has built
   mkdir -p "$dir"
   say "configuring $preset in $dir"
   if ! WALRUS_COMPILER_LAUNCHER=$launcher cmake --preset "$preset" -B "$dir" "${definitions[@]}" >"$dir/configure.log" 2>&1; then
@@ -61,7 +63,7 @@ build_configured() {
 
 clean() {
   local folder
-  for folder in "$BUILD_ROOT"/{dev,gcc,compilers,release,package,package-arm64,sysroot-arm64,released,released-*,lint,console-lint,mypy,asan,tsan,fuzz,libraft}; do
+  for folder in "$BUILD_ROOT"/{dev,release,package,{package,sysroot,compiler}-arm64,released,released-*,lint,mypy,python,asan,tsan,fuzz,libraft}; do
     [ ! -d "$folder" ] || rm -r "$folder"
   done
   say "removed the builds in $BUILD_ROOT (data in ./data is left alone)"

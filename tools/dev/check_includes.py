@@ -20,9 +20,10 @@ import tempfile
 from typing import NamedTuple
 
 from changes import changed_files, may_offer_less, sources_that_read
-from compile_commands import Header, Project, read_project
+from compile_commands import ROOT, Header, Project, read_project
 
-COMPILER = "clang++-19"
+COMPILER = "g++"
+COMPILED_FORMAT = ROOT / "cmake/precompiled/compiled_format.h"
 OWN_BYTE_COST = 10  # our headers instantiate templates, where those of libraries mostly define them
 MIN_SAVING = 3_000_000  # bytes of library headers that a precompiled header must save its sources from parsing
 
@@ -65,7 +66,7 @@ class Check:
 
     @functools.cache
     def cost(self, file: str) -> int:
-        return pathlib.Path(file).stat().st_size * (1 if file.startswith(("/usr/include/", "/usr/lib/", "/usr/bin/")) else OWN_BYTE_COST)
+        return pathlib.Path(file).stat().st_size * (OWN_BYTE_COST if pathlib.Path(file).is_relative_to(ROOT) else 1)
 
     def compile(self, base: Precompiled, *arguments: str) -> Errors:
         """The pool begins its jobs in order, so that of `base` is done or running."""
@@ -80,13 +81,14 @@ class Check:
         return self.results[-1]
 
     def precompile(self, headers: frozenset[Header]) -> Precompiled:
-        """From scratch: clang 19 loses macros when one precompiled header builds on another."""
+        """From scratch: GCC reads only one precompiled header."""
         path = self.work / f"{len(self.results)}.h"
         # Ours first, and the largest first: then each comes before what it includes, and has to name that itself.
         order = sorted(headers, key=lambda each: (-len(self.includes(each)), each))
-        path.write_text("".join(f"#include {each}\n" if each[0] == "<" else f'#include "{each}"\n' for each in order), encoding="utf-8")
-        errors = self.compile(NOTHING, "-fpch-instantiate-templates", "-o", f"{path}.pch", "-xc++-header", str(path))
-        return Precompiled(["-include-pch", f"{path}.pch"], headers, errors)
+        lines = [f"#include {each}" if each[0] == "<" else f'#include "{each}"' for each in [*order, str(COMPILED_FORMAT)]]
+        path.write_text("\n".join(lines), encoding="utf-8")
+        errors = self.compile(NOTHING, "-o", f"{path}.gch", "-xc++-header", str(path))
+        return Precompiled(["-Winvalid-pch", "-include", str(path)], headers, errors)
 
     def check(self, sources: list[str], base: Precompiled) -> None:
         """Gives a precompiled header to the sources that gain most by one, and so on, while that pays."""

@@ -6,6 +6,7 @@ import json
 import pathlib
 import re
 import shlex
+import subprocess
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 INCLUDE = re.compile(r'^#include ([<"])(.+?)[>"]', re.MULTILINE)
@@ -30,6 +31,12 @@ class Project:
             header = next((str(each / name) for each in directories if (each / name).is_file()), f"<{name}>")
             found |= {header} | self.includes(header)
         return frozenset(found)
+
+
+def standard_library_flag() -> str:
+    """Gives clang-tidy the standard library of g++."""
+    library = subprocess.run(["g++", "-print-libgcc-file-name"], text=True, stdout=subprocess.PIPE, check=True).stdout
+    return f"--gcc-install-dir={pathlib.Path(library.strip()).parent}"
 
 
 def read_project(build: pathlib.Path, *, tests: bool) -> Project:

@@ -5,12 +5,15 @@
 # fetch_libraft <folder> <version>: unpacks it in <folder>/source. apt gets lists of its own, so the machine's stay as they are.
 fetch_libraft() (
   local folder=$1 version=$2 codename apt
-  codename=$(. /etc/os-release && printf '%s' "${VERSION_CODENAME:-}")
+  codename=$(debian_codename)
   mkdir -p "$folder/apt/lists/partial"
   cd "$folder/apt" || return
-  "$ROOT/tools/dev/backports_source" "$codename" /etc/apt/sources.list /etc/apt/sources.list.d/*.{sources,list} |
-    sed 's/^Types: deb$/Types: deb-src/' >debian.sources || fail "this machine has no apt source for Debian $codename"
-  [[ $version == *bpo* ]] || sed -i "s/^Suites: .*/Suites: $codename/" debian.sources
+  if [[ $version == *bpo* && -f $BACKPORTS_FILE ]]; then
+    cp "$BACKPORTS_FILE" debian.sources
+  else
+    debian_source "$([[ $version == *bpo* ]] && echo "$codename-backports" || echo "$codename")" >debian.sources
+  fi
+  sed -i 's/^Types: deb$/Types: deb-src/' debian.sources
   apt=(apt-get -q -o Dir::Etc::sourcelist=/dev/null -o "Dir::Etc::sourceparts=$PWD" -o "Dir::State::lists=$PWD/lists" -o "Dir::Cache=$PWD")
   "${apt[@]}" update && "${apt[@]}" source --download-only "raft=$version" && dpkg-source --extract raft_*.dsc ../source
 )
@@ -26,7 +29,7 @@ build_libraft() {
     fail "Debian's source package raft $version could not be fetched" "$(tail -n 10 "$folder/fetch.log")"
   cp "$(pkg-config --variable=includedir raft)/raft.h" "$folder/source/include"
   mapfile -t sources < <(find "$folder/source/src" -name '*.c' ! -name 'uv*' ! -name fixture.c ! -name syscall.c)
-  clang-19 -O2 -g1 -w -shared -fPIC -fvisibility=hidden -fuse-ld=lld-19 -Wl,-soname,libraft.so.0,--no-undefined -D_GNU_SOURCE -DV0_ENABLED \
+  gcc -std=gnu11 -O2 -g1 -w -shared -fPIC -fvisibility=hidden -Wl,-soname,libraft.so.0,--no-undefined -D_GNU_SOURCE -DV0_ENABLED \
     "${sources[@]}" -o "$folder/libraft.so.0"
 }
 

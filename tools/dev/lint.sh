@@ -42,7 +42,8 @@ lint_product() {
 # Each file alone and without precompiled headers, which also finds missing includes. They may be tests.
 lint_files() {
   generate_headers
-  printf '%s\n' "$@" | xargs -P "$JOBS" -n 1 clang-tidy-19 -p "$(build_dir lint)" --config-file="$ROOT/.clang-tidy" --quiet ||
+  printf '%s\n' "$@" | xargs -P "$JOBS" -n 1 clang-tidy-22 -p "$(build_dir lint)" --config-file="$ROOT/.clang-tidy" --quiet \
+    --extra-arg=-w "--extra-arg=--gcc-install-dir=$(dirname "$(g++ -print-libgcc-file-name)")" ||
     fail "clang-tidy found something" "the checks and their limits: .clang-tidy"
   say "clang-tidy: $# sources are clean"
 }

@@ -12,7 +12,7 @@ import subprocess
 import sys
 
 from changes import changed_files, sources_that_read
-from compile_commands import ROOT, read_project
+from compile_commands import ROOT, read_project, standard_library_flag
 
 
 def is_program(source: pathlib.Path) -> bool:
@@ -32,9 +32,10 @@ def parts(sources: list[pathlib.Path]) -> list[list[pathlib.Path]]:
 def tidy(joined: pathlib.Path, sources: list[pathlib.Path], flags: list[str]) -> str:
     joined.write_text("".join(f'#define main main_{number}\n#include "{source}"\n#undef main\n' for number, source in enumerate(sources)),
                       encoding="utf-8")
-    done = subprocess.run(["clang-tidy-19", f"--config-file={ROOT}/.clang-tidy", "--checks=-bugprone-suspicious-include", "--quiet",
-                           str(joined), "--", *flags, "-w"], text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-    return "" if done.returncode == 0 else done.stdout or f"clang-tidy-19 ended with {done.returncode}\n"
+    done = subprocess.run(["clang-tidy-22", f"--config-file={ROOT}/.clang-tidy", "--checks=-bugprone-suspicious-include", "--quiet",
+                           str(joined), "--", *flags, standard_library_flag(), "-w"],
+                          text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+    return "" if done.returncode == 0 else done.stdout or f"clang-tidy-22 ended with {done.returncode}\n"
 
 
 def main() -> None:

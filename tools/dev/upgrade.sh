@@ -29,13 +29,14 @@ upgrade_test() {
 
 dev_upgrade() {
   local commit
+  ensure_deps released
   build dev walrusd walrus-cli secured_test walrus_store_package walrus_client_package
   for commit in "$FIRST_RELEASE" "$RELEASED_WITH_KAFKA" "$RELEASED_WITH_TRANSACTIONS" "$RELEASED_AS_0_2_0" "$RELEASED_WITH_MIRRORS" \
     "$RELEASED_AS_0_3_0" "$RELEASED_AS_0_4_0"; do
     step "building $commit" build_released "$commit"
   done
   step "the examples of $FIRST_RELEASE, with today's libraries" \
-    "$ROOT/tests/package/packages_test" "$(build_dir dev)" "$(build_dir "released-$FIRST_RELEASE")" clang++-19 -fuse-ld=lld-19
+    "$ROOT/tests/package/packages_test" "$(build_dir dev)" "$(build_dir "released-$FIRST_RELEASE")" g++ ''
   step "node by node from $FIRST_RELEASE" upgrade_test rolling_test "$FIRST_RELEASE"
   step "from $FIRST_RELEASE to TLS and users" \
     env WALRUSD_BEFORE="$(released_walrusd "$FIRST_RELEASE")" "$(build_dir dev)/tests/security/secured_test" --gtest_filter='ChangeToTls.*'

@@ -1,1 +1,1 @@
-walrus_module(backup_format PUBLIC walrus_object_store walrus_metadata walrus_storage)
+walrus_module(backup_format COLD PUBLIC walrus_object_store walrus_metadata walrus_storage)

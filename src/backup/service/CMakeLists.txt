@@ -1,1 +1,1 @@
-walrus_module(backup_service PUBLIC walrus_backup_format walrus_leader walrus_admin)
+walrus_module(backup_service COLD PUBLIC walrus_backup_format walrus_leader walrus_admin)

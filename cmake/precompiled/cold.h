@@ -1,0 +1,6 @@
+// The precompiled header of the modules that no record passes through.
+#pragma once
+
+#include <nlohmann/json.hpp>
+
+#include "product.h"
