@@ -1,7 +1,7 @@
 walrus_module(cli COLD PUBLIC walrus_client walrus_record_json PRIVATE walrus_base walrus_health walrus_settings walrus_security walrus_protocol walrus_client_batches walrus_metadata walrus_backup_format walrus_embedded
   walrus_http_client walrus_schema_registry CLI11::CLI11 PkgConfig::EDIT)
 add_executable(walrus-cli main.cc)
-target_link_libraries(walrus-cli PRIVATE walrus_cli)
+target_link_libraries(walrus-cli PRIVATE walrus_cli walrus_base walrus_crash_report)
 walrus_compile_as(walrus-cli cold)
 # It reads the metadata, but is no member of the Raft group: without this it would need libraft where it runs.
 target_link_options(walrus-cli PRIVATE LINKER:--as-needed)

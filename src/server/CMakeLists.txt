@@ -1,6 +1,6 @@
 walrus_module(server COLD
   PUBLIC walrus_node walrus_http walrus_oidc walrus_schema_registry
-  PRIVATE walrus_settings CLI11::CLI11 nlohmann_json::nlohmann_json)
+  PRIVATE walrus_crash_report walrus_settings CLI11::CLI11 nlohmann_json::nlohmann_json)
 
 add_executable(walrusd main.cc)
 target_link_libraries(walrusd PRIVATE walrus_server)

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "backup/service/node_backup.h"
+#include "base/crash_report.h"
 #include "base/text_encoding.h"
 #include "http/connection.h"
 #include "http/relay.h"
@@ -109,7 +110,10 @@ AdminLoop::AdminLoop(io::AsioLoop& loop, ThreadContext& shards, NodeSide node, s
 
 void AdminLoop::start() {
   loop_.post([this] { stats_.start(); });
-  thread_ = std::thread([this] { loop_.run(); });
+  thread_ = std::thread([this] {
+    report_stack_overflows();
+    loop_.run();
+  });
 }
 
 void AdminLoop::stop_clients(std::move_only_function<void()> done) {

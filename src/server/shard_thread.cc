@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/crash_report.h"
 #include "base/partition_names.h"
 #include "kafka/request.h"
 #include "node/node_table.h"
@@ -112,6 +113,7 @@ void ShardThread::run_on_helper(io::Task task) {
 
 void ShardThread::start() {
   thread_ = std::thread([this] {
+    report_stack_overflows();
     const PartitionNames names([this](PartitionId id) {
       const metadata::ViewPtr view = metadata_->view();
       if (const metadata::PartitionPtr partition = view->find_partition(id)) return partition->name;

@@ -3,14 +3,14 @@ add_library(walrus_sim STATIC bucket_checks.cc chaos.cc consumers.cc fault_plan.
   topic_checks.cc topic_clients.cc topic_scan.cc view_checks.cc)
 target_include_directories(walrus_sim PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(walrus_sim PUBLIC walrus_options walrus_node walrus_sim_workloads PkgConfig::CODECS)
-walrus_compile_as(walrus_sim data_path)
+walrus_compile_as(walrus_sim cold)
 
 # Part of walrus_sim, and a library of its own so that the two are compiled side by side.
 file(GLOB workloads CONFIGURE_DEPENDS workloads/*.cc)
 add_library(walrus_sim_workloads STATIC ${workloads} sim_sources.cc transactions/kafka_client.cc transactions/ledger.cc
   transactions/producer.cc transactions/reader.cc transactions/testbed.cc)
 target_link_libraries(walrus_sim_workloads PUBLIC walrus_sim)
-walrus_compile_as(walrus_sim_workloads data_path)
+walrus_compile_as(walrus_sim_workloads cold)
 
 # A red seed names the commit that it was found with.
 set(commit_header ${CMAKE_CURRENT_BINARY_DIR}/generated/commit.h)
@@ -20,8 +20,8 @@ add_custom_target(walrus_commit BYPRODUCTS ${commit_header} COMMENT ""
 add_executable(walrus-sim main.cc hunt.cc)
 add_dependencies(walrus-sim walrus_commit)
 target_include_directories(walrus-sim PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
-target_link_libraries(walrus-sim PRIVATE walrus_sim CLI11::CLI11)
-walrus_compile_as(walrus-sim data_path)  # the linker takes each inline function from the first object that has it
+target_link_libraries(walrus-sim PRIVATE walrus_sim walrus_crash_report CLI11::CLI11)
+walrus_compile_as(walrus-sim cold)
 
 # walrus-sim with the bugs of base/planted_bug.h. It compiles the sources that can have a bug once more, and the linker takes
 # these objects in place of the libraries'. So in a library, such a source shares no unity file with a source that is not listed.
@@ -40,8 +40,8 @@ add_executable(walrus-sim-planted EXCLUDE_FROM_ALL main.cc hunt.cc sim_cluster.c
 add_dependencies(walrus-sim-planted walrus_commit)
 target_compile_definitions(walrus-sim-planted PRIVATE WALRUS_PLANTED_BUGS)
 target_include_directories(walrus-sim-planted PRIVATE ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/generated)
-target_link_libraries(walrus-sim-planted PRIVATE walrus_sim CLI11::CLI11 PkgConfig::RAFT)
-walrus_compile_as(walrus-sim-planted data_path)
+target_link_libraries(walrus-sim-planted PRIVATE walrus_sim walrus_crash_report CLI11::CLI11 PkgConfig::RAFT)
+walrus_compile_as(walrus-sim-planted cold)
 if(NOT WALRUS_SANITIZE)
   target_link_libraries(walrus-sim PRIVATE PkgConfig::JEMALLOC)
   target_link_libraries(walrus-sim-planted PRIVATE PkgConfig::JEMALLOC)

@@ -8,12 +8,11 @@
 #include <algorithm>
 #include <chrono>
 #include <cmath>
-#include <csignal>
 #include <fstream>
-#include <unistd.h>
 #include <utility>
 
 #include "base/code_probe.h"
+#include "base/crash_report.h"
 #include "base/log.h"
 #include "base/planted_bug.h"
 #include "commit.h"
@@ -104,13 +103,6 @@ bool repeats_exactly(ChaosOptions options, const walrus::sim::ChaosReport& first
   return false;
 }
 
-/// An assertion of libraft ends the process without passing through the log, which would name the seed.
-void name_seed_at_abort(std::uint64_t seed) {
-  static std::string line;
-  line = fmt::format("seed {} has aborted at commit {}\n", seed, WALRUS_COMMIT);
-  std::signal(SIGABRT, [](int) { (void)::write(STDERR_FILENO, line.data(), line.size()); });
-}
-
 int run(const Told& told, const ChaosOptions& base) {
   Progress progress(base.seed, told.seeds);
   std::uint64_t red = 0;
@@ -118,10 +110,9 @@ int run(const Told& told, const ChaosOptions& base) {
   for (std::uint64_t i = 0; i < told.seeds; ++i) {
     ChaosOptions options = base;
     options.seed = base.seed + i;
-    name_seed_at_abort(options.seed);
     std::string trace;
     if (told.twice) options.trace = &trace;
-    if (!options.verbose) {  // then only a failed assertion is logged
+    if (!options.verbose) {  // then only a failed assertion or a crash is logged
       walrus::log::redirect([seed = options.seed](walrus::log::Level, std::string_view message) {
         fmt::print(stderr, "seed {}: {}\n", seed, message);
       });
@@ -193,6 +184,7 @@ int execute(const Told& told, const ChaosOptions& options) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  walrus::report_crashes();
   std::uint64_t seconds = 30;
   Told told;
   ChaosOptions options;
