@@ -1,11 +1,18 @@
 # Walrus from source, on any system with Docker: `docker compose up` builds this image and starts three nodes.
 # packaging/container/Dockerfile makes the same image from an archive that is built already.
+FROM docker.io/mambaorg/micromamba:2 AS micromamba
+
 FROM debian:13-slim AS build
 WORKDIR /src
-# The packages first: their layer stays when a source changes.
+# Debian's GCC, CMake, Node.js and Python are too old.
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
+COPY tools/dev/install_toolchain tools/dev/
+# hadolint ignore=DL3008
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates && tools/dev/install_toolchain
+# The packages before the sources: their layer stays when a source changes.
 COPY dev ./
 COPY tools/dependencies.txt tools/
-COPY tools/dev/say.sh tools/dev/deps.sh tools/dev/build.sh tools/dev/progress.sh tools/dev/
+COPY tools/dev/say.sh tools/dev/deps.sh tools/dev/toolchain.sh tools/dev/container.sh tools/dev/build.sh tools/dev/progress.sh tools/dev/python.sh tools/dev/backports_source tools/dev/
 RUN ./dev deps product package
 COPY . .
 RUN ./dev package

@@ -10,8 +10,8 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     container:
-      image: buildpack-deps:bookworm-scm # Debian 12 with git; ./dev installs the rest
-      options: --privileged # tests mount file systems, and make network namespaces
+      image: buildpack-deps:bookworm-scm # Debian 12 with git; the steps install the rest
+      options: --init --privileged # tests mount file systems, and make network namespaces
     env:
       # The runner owns the checkout, and the container runs as root.
       GIT_CONFIG_COUNT: 1
@@ -21,4 +21,9 @@ jobs:
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: tools/dev/install_toolchain
       - run: ./dev ci --readme-first --all

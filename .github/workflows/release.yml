@@ -10,8 +10,8 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 180
     container:
-      image: buildpack-deps:bookworm-scm # Debian 12 with git; ./dev installs the rest
-      options: --privileged # Podman runs in it, and QEMU is registered with the kernel
+      image: buildpack-deps:bookworm-scm # Debian 12 with git; the steps install the rest
+      options: --init --privileged # Podman runs in it, and QEMU is registered with the kernel
       volumes: [/var/lib/containers] # Podman's layers cannot lie on the container's own
     env:
       # The runner owns the checkout, and the container runs as root.
@@ -22,6 +22,11 @@ jobs:
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: tools/dev/install_toolchain
       - run: ./dev package --release --arch all
       - run: ./dev publish "ghcr.io/$GITHUB_REPOSITORY" --github
         env:

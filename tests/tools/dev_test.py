@@ -1,5 +1,6 @@
 """The parts of ./dev that decide what is installed, built and checked. The variable BUILD names the build directory."""
 
+import hashlib
 import os
 import pathlib
 import re
@@ -7,6 +8,7 @@ import shutil
 import subprocess
 import tempfile
 import unittest
+import unittest.mock
 
 import test_targets
 
@@ -72,6 +74,36 @@ class Packages(InFolder):
         self.assertNotRegex(wanted, "rocksdb|spin|valgrind|tidy|format|flake8|mypy|gtest|python|kafka")
 
 
+class Backports(InFolder):
+    """With the real apt, and two folders that stand for a mirror and for Debian's archive."""
+
+    def update(self, place):
+        suite = self.folder / place / "dists/old-backports"
+        (suite / "main/binary-all").mkdir(parents=True)
+        (suite / "main/binary-all/Packages").touch()
+        expired = "Valid-Until: Sat, 01 Jan 2000 00:00:00 UTC\n" * (place == "archive")
+        (suite / "Release").write_text(f"Suite: old-backports\nDate: Fri, 01 Jan 1999 00:00:00 UTC\n{expired}Components: main\n"
+                                       f"SHA256:\n {hashlib.sha256().hexdigest()} 0 main/binary-all/Packages\n")
+        for name in "parts", "lists":
+            (self.folder / name).mkdir()
+        source = self.write("parts/b.sources", f"Types: deb\nURIs: file:{self.folder}/mirror\nSuites: old-backports\nComponents: main\n"
+                                               "Architectures: all\nTrusted: yes\n")
+        done = shell(f"""BACKPORTS_FILE={source} DEBIAN_ARCHIVE=file:{self.folder}/archive; as_root() {{ "$@"; }}
+            apt_get() {{ apt-get -o Dir::Etc::sourcelist=/dev/null -o Dir::Etc::sourceparts={self.folder}/parts \
+              -o Dir::State::lists={self.folder}/lists -o Dir::Cache={self.folder} -o APT::Sandbox::User= "$@"; }}
+            update_apt""")
+        return done.returncode, re.findall(r"URIs: .*/(\w+)", source.read_text())
+
+    def test_come_from_the_mirror_while_it_has_them(self):
+        self.assertEqual(self.update("mirror"), (0, ["mirror"]))
+
+    def test_come_from_the_archive_once_they_have_left_the_mirror(self):
+        self.assertEqual(self.update("archive"), (0, ["archive"]))
+
+    def test_stay_with_the_mirror_if_the_archive_lacks_them_too(self):
+        self.assertEqual(self.update("nowhere"), (1, ["mirror"]))
+
+
 class OtherSystems(InFolder):
     """On a machine without dpkg-query, and with an engine that prints its arguments. tests/package/dev_container_test has a real one."""
 
@@ -91,7 +123,17 @@ class OtherSystems(InFolder):
         for release, name in systems.items():
             done = self.dev("run", release=release)
             self.assertEqual(done.returncode, 1)
-            self.assertRegex(done.stderr, rf"\Aerror: .*this is {name}, .* needs Podman or Docker\n.*install one of them\n\Z")
+            self.assertRegex(done.stderr, rf"\Aerror: .*this is {name}, .* needs Podman or Docker\n.*install one of them.*\n\Z")
+
+    def test_a_debian_with_its_own_tools_is_told_which_are_too_old_or_gets_the_container(self):
+        self.write("dpkg-query", '#!/bin/sh\nshift 3\nfor name; do echo "ii |$name|99"; done\n')
+        self.write("dpkg", "#!/bin/sh\n")
+        self.write("g++", "#!/bin/sh\necho 12.2.0\n")
+        self.write("cmake", "#!/bin/sh\necho cmake version 4.10.1\n")
+        debian = 'ID=debian\nVERSION_ID="12"'
+        self.assertIn("lacks GCC 16 (g++ is 12.2), Node.js 26 (there is no node), so it needs Podman", self.dev("run", release=debian).stderr)
+        self.engine("podman", "")
+        self.assertIn("walrus-dev:run-", self.dev("run", release=debian).stdout)
 
     def test_an_engine_that_does_not_work_is_named_with_its_reason(self):
         self.engine("docker", "ERROR: permission denied", 1)
@@ -225,6 +267,12 @@ class TestOutput(InFolder):
         done = self.ctest("add_test(browser echo needs one)\nset_tests_properties(browser PROPERTIES SKIP_REGULAR_EXPRESSION needs)")
         self.assertEqual(done.returncode, 0)
         self.assertRegex(done.stdout, r"(?s)browser \*\*\*Skipped.*did not run:.*browser \(Skipped\)")
+
+    def test_the_gate_learns_which_tests_were_skipped(self):
+        with unittest.mock.patch.dict(os.environ, SKIPPED_TESTS=str(self.folder / "skipped")):
+            self.ctest("add_test(browser false)\nset_tests_properties(browser PROPERTIES SKIP_RETURN_CODE 1)")
+            self.ctest("")
+        self.assertEqual((self.folder / "skipped").read_text(), "browser\n")
 
     def test_a_run_without_tests_fails(self):
         done = self.ctest("", "--tests-regex none")

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Runs ./dev in the container of .devcontainer/Dockerfile, on a machine where it cannot install Debian's packages.
+# Runs ./dev in the container of .devcontainer/Dockerfile, on a machine that lacks the toolchain, or where it cannot install Debian's packages.
 
 # Sets `engine` to podman or docker, whichever works, and `is_rootless`.
 find_container_engine() {
@@ -12,13 +12,13 @@ find_container_engine() {
     fi
     problems+=("$engine does not work: $(grep -m 1 -iE 'error|cannot|denied' <<<"$about" || true)")
   done
-  fail "./dev cannot install packages here ($1), so it needs Podman or Docker" "${problems[@]:-install one of them}"
+  fail "$1, so it needs Podman or Docker" "${problems[@]:-install one of them, or what is missing}"
 }
 
 # container_image <stage>: prints the name of the image, which is built first if its packages have changed.
 container_image() {
   local image
-  image=localhost/walrus-dev:$1-$(cat "$ROOT/.devcontainer/Dockerfile" "$ROOT/tools/dependencies.txt" | cksum | cut -d' ' -f1)
+  image=localhost/walrus-dev:$1-$(cat "$ROOT/.devcontainer/Dockerfile" "$ROOT"/tools/{dependencies.txt,dev/install_toolchain} | cksum | cut -d' ' -f1)
   if ! $engine image inspect "$image" >/dev/null 2>&1; then
     say "building the image $image, which takes a few minutes"
     $engine build --network host --file "$ROOT/.devcontainer/Dockerfile" --target "$1" --tag "$image" "$ROOT" >&2 ||
@@ -50,6 +50,6 @@ run_in_container() {
   done
   [[ ! -t 0 || ! -t 1 ]] || flags+=(--tty)
   [ -n "$is_rootless" ] || flags+=(--user "$(id -u):$(id -g)") # a rootless engine's root is this user already
-  say "running in a container of $engine, since ./dev cannot install packages here ($why)"
+  say "running in a container of $engine, since $why"
   exec $engine run "${flags[@]}" "$image" ./dev "$@"
 }

@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # Installs missing Debian packages. The usual case, nothing missing, is one dpkg-query.
 
+BACKPORTS_FILE=/etc/apt/sources.list.d/walrus-backports.sources
+DEBIAN_ARCHIVE=http://archive.debian.org/debian
+
 # wanted_packages <group…>: their lines "name[|name…] version" of tools/dependencies.txt; version is "-" if any will do.
 wanted_packages() {
   awk -v groups=" $* " '
@@ -61,22 +64,40 @@ apt_version_at_least() {
   done
 }
 
-# Makes apt know the backports of this Debian, from the mirror that the machine uses already.
-add_backports() {
-  local codename file=/etc/apt/sources.list.d/walrus-backports.sources
-  codename=$(. /etc/os-release && printf '%s' "${VERSION_CODENAME:-}")
-  say "adding $codename-backports to apt ($file)"
-  local stanza
+debian_codename() { (. /etc/os-release && printf '%s' "${VERSION_CODENAME:-}"); }
+
+# debian_source <suite>: the text of an apt source for it, at the mirror that the machine uses already.
+debian_source() {
+  local codename stanza
+  codename=$(debian_codename)
   stanza=$("$ROOT/tools/dev/backports_source" "$codename" \
     /etc/apt/sources.list /etc/apt/sources.list.d/*.sources /etc/apt/sources.list.d/*.list) ||
-    fail "no apt source for Debian $codename found on this machine" \
-      "add $codename-backports to apt yourself, then run this again"
-  if [ "$(id -u)" -eq 0 ]; then
-    printf '%s\n' "$stanza" >"$file"
-  else
-    printf '%s\n' "$stanza" | sudo tee "$file" >/dev/null
-  fi
-  apt_get update
+    fail "no apt source for Debian $codename found on this machine" "add $1 to apt yourself, then run this again"
+  printf '%s\n' "${stanza/Suites: $codename-backports/Suites: $1}"
+}
+
+write_backports() { printf '%s\n' "$1" | as_root cp /dev/stdin "$BACKPORTS_FILE" && as_root chmod 644 "$BACKPORTS_FILE"; }
+
+# Backports leave the mirrors years before their release of Debian does. They are then in Debian's archive, where their
+# signature is never renewed.
+update_apt() {
+  local before
+  apt_get update && return
+  before=$(cat "$BACKPORTS_FILE" 2>/dev/null) && [[ $before != *"$DEBIAN_ARCHIVE"* ]] || fail "apt-get update failed" "see its output above"
+  say "trying Debian's archive for the backports ($BACKPORTS_FILE)"
+  write_backports "$(sed "/^Check-Valid-Until:/d; s|^URIs:.*|URIs: $DEBIAN_ARCHIVE\nCheck-Valid-Until: no|" <<<"$before")"
+  apt_get update --error-on=any && return
+  write_backports "$before"
+  fail "apt-get update failed, also with the backports from Debian's archive" "see its output above"
+}
+
+add_backports() {
+  local suite stanza
+  suite=$(debian_codename)-backports
+  say "adding $suite to apt ($BACKPORTS_FILE)"
+  stanza=$(debian_source "$suite")
+  write_backports "$stanza"
+  update_apt
 }
 
 # Installs a package in exactly one version, and only the run-time packages of the same source.
@@ -123,7 +144,7 @@ ensure_deps() {
   obstacle=$(obstacle_to_installing)
   [ -z "$obstacle" ] || fail "./dev cannot install packages here ($obstacle)" "missing: $listed"
   say "installing missing packages: $listed"
-  apt_get update
+  update_apt
   local names version name plain=() versioned=()
   while read -r names version; do
     if [ "$version" != - ]; then
@@ -148,7 +169,7 @@ ensure_deps() {
 # ./dev deps [group…]
 dev_deps() {
   local group
-  [ $# -gt 0 ] || set -- product test bench lint sanitizers package
+  [ $# -gt 0 ] || set -- product test bench lint package
   for group in "$@"; do
     [ -n "$(wanted_packages "$group")" ] || fail "tools/dependencies.txt has no group $group"
   done
