@@ -5,6 +5,8 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 source=$(realpath "$here/../..")
 build=$(realpath "$1")
 export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
+# A bare root trusts the authorities that this machine has added, such as that of a proxy, once it has ca-certificates.
+trust=({SSL_CERT_FILE,NODE_EXTRA_CA_CERTS}=/etc/ssl/certs/ca-certificates.crt)
 
 # bare_root <suite> [architecture]: sets $root to a fresh one, which goes when the script ends. The mirror is that of this machine.
 bare_root() {
@@ -15,6 +17,7 @@ bare_root() {
     rm -rf --one-file-system "$kept.new"
     unshare --mount debootstrap --variant=minbase ${2:+"--arch=$2"} "$1" "$kept.new" "$mirror" >"$kept.log"
     cp /etc/hosts "$kept.new/etc/hosts"
+    cp -rL /usr/local/share/ca-certificates "$kept.new/usr/local/share"
     mv "$kept.new" "$kept"
   fi
   root=$(mktemp -d "$build/roots/try.XXXXXX")
@@ -34,6 +37,12 @@ own_podman() {
 
 inside() { unshare --mount --pid --fork --mount-proc="$root/proc" chroot "$root" "$@"; }
 
+# micromamba_root <folder>: stands in for micromamba's image.
+micromamba_root() {
+  command -v micromamba >/dev/null || { echo "SKIPPED: this needs micromamba" >&2 && exit 77; }
+  install -D -t "$1/bin" "$(command -v micromamba)"
+}
+
 # follow_dockerfile <file> <context>: executes it line by line, each stage in a bare root. $root is the last stage.
 follow_dockerfile() {
   local instruction arguments words stage directory target
@@ -42,6 +51,10 @@ follow_dockerfile() {
     read -r -a words <<<"$arguments"
     case $instruction in
       FROM)
+        if [ "${words[2]:-}" = micromamba ]; then
+          micromamba_root "$stages/micromamba"
+          continue
+        fi
         [ "${words[0]}" = debian:13-slim ]
         [ -z "${root:-}" ] || mv "$root" "$stages/$stage"
         bare_root trixie
@@ -59,7 +72,7 @@ follow_dockerfile() {
           (cd "$2" && cp -a ${words[@]:0:${#words[@]}-1} "$target")
         fi
         ;;
-      RUN) inside env -i PATH=/usr/sbin:/usr/bin sh -ec "cd $directory && $arguments" ;;
+      RUN) inside env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin "${trust[@]}" sh -ec "cd $directory && $arguments" ;;
     esac
   done 3<"$1"
 }
@@ -73,6 +86,14 @@ quietly() {
 apt_install() {
   quietly inside apt-get update
   quietly inside apt-get install -y --no-install-recommends "$@"
+}
+
+# Gives $root GCC 16 and CMake 4.4, as the development container has them.
+install_toolchain() {
+  micromamba_root "$root/usr/local"
+  cp "$source/tools/dev/install_toolchain" "$root"
+  apt_install ca-certificates libc6-dev make
+  quietly inside /install_toolchain
 }
 
 copy_examples() { cp -r "$source/examples" "$root/examples"; }

@@ -21,6 +21,7 @@ check_release() {
 try_packages() {
   [ "$(id -u)" -eq 0 ] || fail "./dev package --try needs root, for debootstrap and namespaces"
   ensure_deps test package-test
+  use_python test
   local tests=$ROOT/tests/package suite
   step "the published files" "$tests/published_test" "$BUILD_ROOT/dist"
   step "unknown libraries" "$tests/unknown_library_test" "$(build_dir package)"
@@ -43,11 +44,14 @@ package_native() {
 # package_arm64 [try]: on another processor.
 package_arm64() {
   ensure_deps arm64 ${1:+test}
+  [ -z "$1" ] || use_python test
   # shellcheck source=tools/dev/sysroot.sh
   source "$ROOT/tools/dev/sysroot.sh"
   ARM64_SYSROOT=$(realpath -m "$(build_dir sysroot-arm64)")
   export ARM64_SYSROOT
-  make_sysroot arm64 "$ARM64_SYSROOT"
+  make_sysroot "$ARM64_SYSROOT"
+  make_cross_compiler "${ARM64_SYSROOT%/*}/compiler-arm64"
+  local -x PATH=${ARM64_SYSROOT%/*}/compiler-arm64/usr/bin:$PATH
   build package-arm64 walrusd walrus-cli-completions walrus_client_package walrus_store_package
   "$ROOT/packaging/make_packages" "$(build_dir package-arm64)" "$BUILD_ROOT/dist-arm64" "$ARM64_SYSROOT"
   [ -n "$1" ] || return 0
