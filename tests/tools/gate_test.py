@@ -20,6 +20,12 @@ class Steps(unittest.TestCase):
         done = shell("inner() { step a false; step b true; }; step outer inner; require_steps_passed")
         self.assertRegex(done.stderr, r"these steps failed.*\n    outer\n\Z")
 
+    def test_a_skipped_step_inside_another_is_no_pass_and_hides_no_failure(self):
+        done = shell("inner() { step a skip why; step b true; }; step outer inner; require_steps_passed; echo passed")
+        self.assertEqual((done.returncode, done.stdout), (77, ""))
+        self.assertRegex(done.stderr, r"were skipped and have not passed.*\n    outer\n\Z")
+        self.assertEqual(shell("step a skip why; step b false; require_steps_passed").returncode, 1)
+
     def test_steps_that_pass_leave_no_failure(self):
         self.assertEqual(shell("step first true; step second true; require_steps_passed").returncode, 0)
 
@@ -61,6 +67,13 @@ class Choice(InFolder):
         self.assertIn("nothing to repeat", self.ci("--failed").stderr)
         self.assertNotEqual(self.ci("--full").steps["new-seeds"], first.steps["new-seeds"])
 
+    def test_a_skipped_step_is_called_so_and_stays_to_be_repeated(self):
+        done = self.ci("--full", broken="memory", status=77)
+        self.assertEqual(done.returncode, 77)
+        self.assertRegex(done.stderr, r"\n    memory +\d+ s  SKIPPED")
+        self.assertNotIn("ci passed", done.stderr)
+        self.assertEqual(list(self.ci("--failed").steps), ["memory"])
+
     def test_failed_continues_an_interrupted_run(self):
         self.ci("", broken="tidy", status=130)
         self.assertEqual(list(self.ci("--failed").steps), ["tidy", "budget"])
@@ -95,7 +108,7 @@ class Includes(InFolder):
         sources.append(self.write("last.cc", last_source))
         (self.folder / "build").mkdir()
         self.write("build/compile_commands.json",
-                   json.dumps([{"file": str(each), "command": f"clang++ -std=c++23 -Wshadow -c {each}"} for each in sources]))
+                   json.dumps([{"file": str(each), "command": f"g++ -std=c++23 -Wshadow -c {each}"} for each in sources]))
         return self.check_again()
 
     def check_again(self):
@@ -105,7 +118,7 @@ class Includes(InFolder):
         self.assertEqual(self.check("").returncode, 0)
         self.write("heavy.h", "#pragma once\n")
         for _ in range(2):  # a failure is not remembered as a pass
-            self.assertIn("undeclared identifier 'heavy'", self.check_again().stderr)
+            self.assertRegex(self.check_again().stderr, ".heavy. was not declared")
 
     def test_complete_sources_pass(self):
         self.assertEqual(self.check("#include <vector>\nstd::vector<int> v;\n").stdout, "7 sources compile alone\n")
@@ -113,10 +126,10 @@ class Includes(InFolder):
     def test_a_header_of_ours_that_others_include_is_missed(self):
         done = self.check("#include <regex>\nint g() { return heavy(); }\n")
         self.assertEqual(done.returncode, 1)
-        self.assertIn("last.cc:2:18: error: use of undeclared identifier 'heavy'", done.stderr)
+        self.assertRegex(done.stderr, "last.cc:2:18: error: .heavy. was not declared")
 
     def test_a_standard_header_that_others_include_is_missed(self):
-        self.assertIn("last.cc:1:1: error", self.check("std::regex r;\n").stderr)
+        self.assertIn("last.cc:1:6: error", self.check("std::regex r;\n").stderr)
 
 
 class IncludesOfAChange(InFolder):
@@ -126,7 +139,7 @@ class IncludesOfAChange(InFolder):
         self.write("outer.h", '#include "inner.h"\n')
         sources = [self.write("user.cc", '#include "outer.h"\nsize_t size;\n'), self.write("other.cc", "")]
         (self.folder / "build").mkdir()
-        self.write("build/compile_commands.json", json.dumps([{"file": str(each), "command": "clang++ -c"} for each in sources]))
+        self.write("build/compile_commands.json", json.dumps([{"file": str(each), "command": "g++ -c"} for each in sources]))
         self.git("init")
         self.commit(".gitignore", "build\n")
 
@@ -158,7 +171,7 @@ class UnaffectedTests(InFolder):
             (self.folder / folder).mkdir()
         self.write("lib/a.h", "")
         sources = [self.write("lib/a.cc", '#include "a.h"\n'), self.write("one.cc", ""), self.write("two.cc", "")]
-        self.write("build/compile_commands.json", json.dumps([{"file": str(each), "command": "clang++ -c"} for each in sources]))
+        self.write("build/compile_commands.json", json.dumps([{"file": str(each), "command": "g++ -c"} for each in sources]))
         self.write("build/build.ninja", "rule r\n  command = true\nbuild lib.a: r {}\nbuild one: r {} | lib.a\nbuild two: r {}\n"
                    .format(*sources))
         self.write("build/tests.tsv", "one\t*\ntwo\t*\nwalrusd\twire.acls_test\n")

@@ -47,5 +47,7 @@ dev_chaos() {
   fi
   build dev walrusd walrus-cli walrus-chaos
   step "the clients of walrus-chaos" "$(program dev walrus-chaos)" --folder "$BUILD_ROOT" "${length[@]}" "${arguments[@]}"
-  [ ${#arguments[@]} -gt 0 ] || step "applications of Kafka's current clients" chaos_histories "${length[@]}"
+  [ ${#arguments[@]} -eq 0 ] || return 0
+  # The default seccomp profiles of Docker and containerd forbid io_uring.
+  WALRUS_DISABLE_IO_URING=1 step "applications of Kafka's current clients, and nodes without io_uring" chaos_histories "${length[@]}"
 }

@@ -4,6 +4,8 @@
 # A file for each step that was chosen and has not passed since. It holds the first new seed and the base commit of that run,
 # so that --failed repeats the same check.
 CI_UNFINISHED=$BUILD_ROOT/unfinished-steps
+# The tests that the current step has skipped, one a line.
+export SKIPPED_TESTS=$BUILD_ROOT/skipped-tests
 
 # ci_names <part…>: the steps of these parts, in this order.
 ci_names() {
@@ -67,16 +69,21 @@ ci_is_chosen() { [[ " ${chosen[*]} " == *" $1 "* ]]; }
 
 # ci_run <step>: adds a line to `summary`.
 ci_run() {
-  local name=$1 started=$SECONDS failures=${#FAILED_STEPS[@]} outcome=FAILED
+  local name=$1 started=$SECONDS failures=${#FAILED_STEPS[@]} skips=${#SKIPPED_STEPS[@]} outcome=passed
   # shellcheck disable=SC2034  # the steps read them
   read -r CI_NEW_SEED CI_BASE <"$CI_UNFINISHED/$name"
   ci_manage_background "$name"
+  rm -f "$SKIPPED_TESTS"
   step "$name ($(ci_title "$name"))" "ci_step_${name//-/_}"
-  if [ ${#FAILED_STEPS[@]} -eq "$failures" ]; then
-    outcome=passed
+  if [ ${#FAILED_STEPS[@]} -gt "$failures" ]; then
+    outcome=FAILED
+  elif [ ${#SKIPPED_STEPS[@]} -gt "$skips" ]; then
+    outcome=SKIPPED
+  else
     rm -f "$CI_UNFINISHED/$name"
+    [ ! -s "$SKIPPED_TESTS" ] || outcome+=", but these tests were SKIPPED: $(xargs <"$SKIPPED_TESTS")"
   fi
-  summary+=("$(printf '%-12s %5d s  %s' "$name" $((SECONDS - started)) $outcome)")
+  summary+=("$(printf '%-12s %5d s  %s' "$name" $((SECONDS - started)) "$outcome")")
 }
 
 ci_run_all() {

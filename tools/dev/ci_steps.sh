@@ -27,12 +27,18 @@ full    asan         ASan and UBSan
 full    tsan         TSan where threads meet, with a mirror and a backup
 full    tsan-cluster TSan in a cluster under load and faults"
 
+# ci_prepare <group…>
+ci_prepare() {
+  ensure_deps "$@"
+  use_python test
+}
+
 ci_step_format() { "$ROOT/dev" format --check; }
 ci_step_text() { "$ROOT/dev" lint --text; }
 
-# The script needs Python, which ./dev run does not install. Nothing else of the tests is there, as for a new user.
+# Nothing of the tests is installed yet, as for a new user.
 ci_step_readme() {
-  ensure_deps python
+  use_python
   "$ROOT/tests/tools/readme_test"
 }
 
@@ -42,7 +48,7 @@ ci_is_unchanged() { [ -n "$CI_BASE" ] && git diff --quiet "$CI_BASE" -- "$@" && 
 ci_step_test() {
   if ci_is_unchanged spec tests/spec; then
     say "without spec_models: spec/ is as in ${CI_BASE:0:8}"
-    ensure_deps test
+    ci_prepare test
     build dev all_tests
     run_ctest dev --exclude-regex '^spec_models$'
   else
@@ -51,12 +57,12 @@ ci_step_test() {
 }
 
 ci_step_programs() {
-  ensure_deps test bench lint
+  ci_prepare test bench lint
   build dev
 }
 
 ci_step_tidy() {
-  ensure_deps test bench lint
+  ci_prepare test bench lint
   lint_product "$CI_BASE"
 }
 
@@ -70,13 +76,13 @@ ci_step_budget() {
 }
 
 ci_step_includes() {
-  ensure_deps test bench lint
+  ci_prepare test bench lint
   step "of the product" lint_includes sources "$CI_BASE"
   step "of tests" lint_includes tests "$CI_BASE"
 }
 
 ci_step_libraft() {
-  ensure_deps test
+  ci_prepare test
   build dev raft_test
   use_libraft_with_assertions
   "$(program dev raft_test)" >"$BUILD_ROOT/libraft.log" 2>&1 ||
@@ -105,7 +111,8 @@ ci_step_chaos() { "$ROOT/dev" chaos; }
 ci_step_links() { "$ROOT/dev" chaos --links --sample; }
 
 ci_step_memory() {
-  [ -w /sys/fs/cgroup/memory ] || { say "SKIPPED: this needs root and cgroups of version 1"; return; }
+  [[ $(id -u) -eq 0 && -w /sys/fs/cgroup && -c /dev/fuse ]] || skip "this needs root, cgroups and FUSE"
+  use_python test
   # shellcheck source=/dev/null
   source "$ROOT/tools/dev/bench.sh"
   run_on_network dev memory/limited/run.py --mebibytes 256 --seconds 20
@@ -122,7 +129,6 @@ ci_sanitized() {
   (
     export ASAN_OPTIONS=detect_stack_use_after_return=1:strict_string_checks=1:quarantine_size_mb=16:malloc_context_size=6
     export UBSAN_OPTIONS=print_stacktrace=1 TSAN_OPTIONS="halt_on_error=1:second_deadlock_stack=1:log_path='$reports/tsan'"
-    export ASAN_SYMBOLIZER_PATH=/usr/bin/llvm-symbolizer-19 TSAN_SYMBOLIZER_PATH=/usr/bin/llvm-symbolizer-19
     "$@"
   ) || status=$?
   if [ -n "$(ls "$reports")" ]; then
@@ -142,7 +148,7 @@ ci_sanitized_tests() {
   local preset=$1 targets=$2 program excluded='^shards1\.|^shards2\.(Repair|Identity|Failover\.OfAFrozen)'
   for program in $3; do excluded+="|^$program\\."; done
   shift 3
-  ensure_deps test sanitizers
+  ci_prepare test
   # shellcheck disable=SC2086  # targets are words
   build "$preset" $targets
   export GTEST_FILTER='-Seeds/*:ClusterSim.*:*Seed2:*Seed3:*/F16Seed*:*/F23Seed*:PowerCutTest.APowerCutWhile*'
@@ -153,7 +159,7 @@ ci_sanitized_tests() {
 ci_plan_asan() {
   local dir
   dir=$(build_dir asan)
-  ensure_deps test sanitizers
+  ci_prepare test
   build asan build.ninja
   : >"$dir/unaffected"
   if [ -n "$CI_BASE" ]; then
@@ -175,7 +181,7 @@ ci_step_tsan() { ci_sanitized_tests tsan tests_threads '' --label-regex threads;
 
 # Only the nodes have TSan: it cannot follow the threads of librdkafka, which the clients use.
 ci_step_tsan_cluster() {
-  ensure_deps test sanitizers
+  ci_prepare test
   build dev walrus-chaos
   build tsan walrusd
   ci_sanitized tsan env WALRUSD="$(program tsan walrusd)" WALRUS_TEST_SHARDS=2 \

@@ -18,7 +18,14 @@ fail() {
   exit 1
 }
 
-FAILED_STEPS=()
+FAILED_STEPS=() SKIPPED_STEPS=()
+SKIPPED_STATUS=77
+
+# skip <what is lacking>: ends a step that cannot run on this machine. It has not passed.
+skip() {
+  say "SKIPPED: $1"
+  exit $SKIPPED_STATUS
+}
 
 # step <title> <command…>: runs the command in a subshell and prints how long it took. After a failure the next steps still
 # run; require_steps_passed reports it. Not for a condition (if, ||), in which bash ignores the command's errors.
@@ -29,7 +36,7 @@ step() {
   set +e
   (
     set -e
-    FAILED_STEPS=()
+    FAILED_STEPS=() SKIPPED_STEPS=()
     "$@"
     require_steps_passed
   )
@@ -38,6 +45,9 @@ step() {
   [ $status -ne 130 ] || exit $status  # Ctrl-C
   if [ $status -eq 0 ]; then
     say "$title: $((SECONDS - started)) s"
+  elif [ $status -eq $SKIPPED_STATUS ]; then
+    say "$title: ${RED}SKIPPED${PLAIN}, as a whole or in part"
+    SKIPPED_STEPS+=("$title")
   else
     say "$title: ${RED}FAILED${PLAIN} after $((SECONDS - started)) s"
     FAILED_STEPS+=("$title")
@@ -46,4 +56,8 @@ step() {
 
 require_steps_passed() {
   [ ${#FAILED_STEPS[@]} -eq 0 ] || fail "these steps failed; their output is above" "${FAILED_STEPS[@]}"
+  [ ${#SKIPPED_STEPS[@]} -gt 0 ] || return 0
+  say "nothing failed, but these steps were skipped and have not passed; their output above says what is lacking"
+  hint "${SKIPPED_STEPS[@]}"
+  exit $SKIPPED_STATUS
 }

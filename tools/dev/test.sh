@@ -19,12 +19,14 @@ run_ctest() {
   local preset=$1 dir
   shift
   dir=$(build_dir "$preset")
+  rm -f "$dir/Testing/Temporary/LastTestsDisabled.log"  # ctest names the skipped tests there
   say "testing $preset (details: $dir/Testing/Temporary/LastTest.log)"
-  ctest_with_progress --test-dir "$dir" --output-on-failure --no-tests=error --parallel "${WALRUS_TEST_JOBS:-$((3 * JOBS))}" "$@" || {
+  SKIPPED_TESTS='' ctest_with_progress --test-dir "$dir" --output-on-failure --no-tests=error --parallel "${WALRUS_TEST_JOBS:-$((3 * JOBS))}" "$@" || {
     show_failures "$dir/Testing/Temporary/LastTest.log"
     hint "again, only what failed:  ctest --test-dir $dir --rerun-failed --output-on-failure"
     fail "tests of $preset failed"
   }
+  [ -z "${SKIPPED_TESTS:-}" ] || sed -n 's/^[0-9]*://p' "$dir/Testing/Temporary/LastTestsDisabled.log" >>"$SKIPPED_TESTS" 2>/dev/null || true
 }
 
 dev_test() {
