@@ -10,7 +10,7 @@ import signal
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Generator
 from typing import Any, NamedTuple
 
 from clusters import KAFKA_PORT, Cluster, Kafka, Walrus, fetch_kafka
@@ -135,7 +135,7 @@ class Run:
 
 
 @contextlib.contextmanager
-def without_limits(volumes: list[Volume]) -> Iterator[None]:
+def without_limits(volumes: list[Volume]) -> Generator[None]:
     with contextlib.ExitStack() as stack:
         for volume in volumes:
             stack.enter_context(volume.unlimited())

@@ -1,10 +1,9 @@
 """Gives the nodes of `./dev bench overload` a capacity, for as long as a `with` lasts. Needs root."""
 import contextlib
-import os
-from collections.abc import Iterator
+from collections.abc import Generator
 
 from clusters import Cluster
-from launch.servers import own_cgroup
+from launch.cgroups import is_version_2, limited
 from network import run
 
 VOLUME_BYTES_PER_SECOND = 20_000_000
@@ -14,22 +13,17 @@ QUOTA_PERIOD_US = 100_000
 
 
 @contextlib.contextmanager
-def limited_processors(cluster: Cluster) -> Iterator[None]:
-    own = own_cgroup("cpu")
+def limited_processors(cluster: Cluster) -> Generator[None]:
+    quota = int(CORES * QUOTA_PERIOD_US)
+    limits = {"cpu.max": f"{quota} {QUOTA_PERIOD_US}"} if is_version_2() else {"cpu.cfs_period_us": QUOTA_PERIOD_US, "cpu.cfs_quota_us": quota}
     with contextlib.ExitStack() as stack:
-        for host, process in cluster.processes.items():
-            group = own / f"walrus-overload-{os.getpid()}-{host}"
-            group.mkdir()
-            stack.callback(group.rmdir)
-            (group / "cpu.cfs_period_us").write_text(str(QUOTA_PERIOD_US), encoding="utf-8")
-            (group / "cpu.cfs_quota_us").write_text(str(int(CORES * QUOTA_PERIOD_US)), encoding="utf-8")
-            (group / "cgroup.procs").write_text(str(process.pid), encoding="utf-8")
-            stack.callback((own / "cgroup.procs").write_text, str(process.pid), encoding="utf-8")
+        for process in cluster.processes.values():
+            stack.enter_context(limited(process.pid, "cpu", limits))
         yield
 
 
 @contextlib.contextmanager
-def limited_links(cluster: Cluster) -> Iterator[None]:
+def limited_links(cluster: Cluster) -> Generator[None]:
     """What each node sends and what it receives, with the buffer of a switch."""
     with contextlib.ExitStack() as stack:
         for host in cluster.network.hosts:

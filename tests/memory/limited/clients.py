@@ -4,7 +4,7 @@ import collections
 import contextlib
 import ssl
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncGenerator, Awaitable, Callable
 from typing import Any
 
 from clusters import KAFKA_PORT
@@ -46,7 +46,7 @@ class Clients:
             return Link(self.schemas, *await asyncio.open_connection(address_of(host), KAFKA_PORT, ssl=self.tls if secure else None))
 
     @contextlib.asynccontextmanager
-    async def connect(self, host: int, secure: bool = True) -> AsyncIterator[Link]:
+    async def connect(self, host: int, secure: bool = True) -> AsyncGenerator[Link]:
         link = await self.open(host, secure)
         try:
             yield link

@@ -78,7 +78,7 @@ class Loads:
                 "producer ids": (NODES, self.write_with_new_ids), "searches": (NODES, self.search), "partitions": (1, self.add_partitions),
                 "reconnects": (NODES, self.storm)}
 
-    def start(self, names: list[str]) -> list["asyncio.Task[None]"]:
+    def start(self, names: list[str]) -> list[asyncio.Task[None]]:
         return [asyncio.create_task(keep_trying(functools.partial(client, number)))
                 for name, (count, client) in self.all().items() if name in names for number in range(count)]
 
