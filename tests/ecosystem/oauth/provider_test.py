@@ -1,4 +1,5 @@
 """Follows docs/operating/oauth.md with a real OpenID provider: three Kafka clients, curl, walrus-cli and Chromium."""
+import json
 import os
 import pathlib
 import re
@@ -109,7 +110,8 @@ class ProviderTest(NodeCase):
         environment = {"PATH": f"{pathlib.Path(WALRUS_CLI).parent}:{os.environ['PATH']}", "CURL_CA_BUNDLE": self.ca, "HOME": self.folder,
                        "WALRUS_TLS_CA": self.ca, "WALRUS_ADDR": f"127.0.0.1:{self.nodes[0].port}"}
         shown = subprocess.check_output(["bash", "-ec", self.block("--token-file")], cwd=self.folder, env=environment, text=True)
-        self.assertIn('"user":"oidc:shop","groups":["Group:services"]', shown)
+        session = json.loads(shown.splitlines()[-1])
+        self.assertEqual((session["user"], session["groups"]), ("oidc:shop", ["Group:services"]))
         self.stop_provider()
         login = ["--tls-ca", self.ca, "--token-file", self.folder / "token.json"]
         self.assertEqual(self.cli(self.nodes[2], "get", "orders", login=login), "hello\n")
