@@ -7,6 +7,7 @@ import pathlib
 import re
 import ssl
 import subprocess
+import sys
 import urllib.parse
 
 from api_case import Api
@@ -120,7 +121,7 @@ class KeycloakTest(NodeCase):
             f"security.protocol=SASL_SSL\nssl.ca.location={self.ca}\nsasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.method=oidc\n"
             f"sasl.oauthbearer.token.endpoint.url={self.url}/realms/acme/protocol/openid-connect/token\n"
             f"sasl.oauthbearer.client.id=shop\nsasl.oauthbearer.client.secret={SECRET}")
-        echo = self.background("python3", "echo.py", self.folder / "client", stdout=subprocess.PIPE,
+        echo = self.background(sys.executable, "echo.py", self.folder / "client", stdout=subprocess.PIPE,
                                env={"BOOTSTRAP": f"127.0.0.1:{self.first.kafka_port}"})
         self.assertEqual([echo.stdout.readline() for _ in range(3)], ["0\n", "1\n", "2\n"])
         echo.kill()
