@@ -50,7 +50,7 @@ TEST(Misuse, ObjectsThatWereMovedFromSaySo) {
   EXPECT_FALSE(producer.flush());
   EXPECT_FALSE(connection.put("logs", "x"));
   EXPECT_FALSE(pending.valid());
-  EXPECT_THROW(pending.get(), std::future_error);
+  EXPECT_THROW((void)pending.get(), std::future_error);
   // NOLINTEND(bugprone-use-after-move)
 }
 

@@ -170,7 +170,7 @@ TEST_F(ClusterPartitions, AreAllThereOrNone) {
 }
 
 TEST_F(ClusterPartitions, HaveABoundInTheClusterThatRisesWithItsLevel) {
-  for (const auto [level, bound] : {std::pair(5U, 20'000U), std::pair(6U, 100'000U)}) {
+  for (const auto& [level, bound] : {std::pair(5U, 20'000U), std::pair(6U, 100'000U)}) {
     Command raise;
     raise.mutable_raise_level()->set_level(level);
     ASSERT_TRUE(apply(raise));

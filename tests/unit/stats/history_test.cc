@@ -45,7 +45,9 @@ TEST(History, AgreesWithAListOfAllTicksAcrossGapsAndDays) {
   for (int step = 1; step <= 20'000; ++step) {
     tick += random() % 500 == 0 ? static_cast<std::int64_t>(1 + random() % 5'000) : 1;
     const float value = recorded[tick] = static_cast<float>(random() % 4);
-    history.record(tick, value == 0 ? Rows{} : Rows{{"a", {value, 2 * value}}});
+    Rows rows;
+    if (value != 0) rows = {{"a", {value, 2 * value}}};
+    history.record(tick, rows);
     if (step % 1'000 != 0) continue;
     for (const bool day : {false, true}) {
       const auto [points, ticks] = day ? History::kDay : History::kQuarterHour;
