@@ -245,7 +245,8 @@ io::Flow<Result<metadata::TopicPtr>> create_topic(Call call, NewTopic topic, Top
 
 io::Flow<Status> alter_topic(Call call, std::string name, TopicChange change, TopicDefaults defaults) {
   const bool has_options = change.partitions || change.replicas || !change.aliased.empty();
-  WALRUS_CO_TRY(co_await current_view(call, change.configs ? Action::kAlterTopicConfigs : Action::kAlterTopic, name));
+  const Action action = change.configs ? Action::kAlterTopicConfigs : Action::kAlterTopic;
+  WALRUS_CO_TRY(co_await current_view(call, action, name));
   if (change.configs && has_options) WALRUS_CO_TRY(call.authorize(Action::kAlterTopic, name));
   const auto plan = [&](const View& view) { return plan_alteration(view, name, change, defaults, call.values); };
   std::vector<ChangedValue> growth;

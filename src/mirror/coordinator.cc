@@ -39,8 +39,8 @@ class MirrorCoordinator {
   io::Flow<Notices> copy_once() {
     const bool lists_topics = context_.loop.now() >= std::min(refresh_at_, list_at_);
     const std::int64_t asked_ms = context_.loop.wall_ms();
-    const auto topics =
-        co_await source_.describe(lists_topics ? std::nullopt : std::optional(std::vector<std::string>()));
+    const auto names = lists_topics ? std::nullopt : std::optional(std::vector<std::string>());
+    const auto topics = co_await source_.describe(names);
     Notices all;
     if (!topics) {
       all.add_failure("the source cannot be used: " + topics.error().detail);

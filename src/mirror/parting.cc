@@ -120,8 +120,8 @@ io::Flow<Status> find_partings(Context& context, Source& source, const SourceTop
         co_return no_parting(*ends[i].partition, reason_of(match.error()));
       }
       if (searches[i].take(match)) {
-        WALRUS_CO_TRY(
-            co_await conclude(context, source, described, searches[i], is_first && match && match->has_value()));
+        const bool only_gap_follows = is_first && match && match->has_value();
+        WALRUS_CO_TRY(co_await conclude(context, source, described, searches[i], only_gap_follows));
       } else {
         unfinished.push_back(searches[i]);
       }

@@ -79,7 +79,8 @@ io::Flow<> SetAsideCopier::run() {
     }
     const bool has_news = progress.caught_up() || progress.problem() != before->problem();
     if (has_news && !before->stopped()) co_await report(std::move(progress));
-    co_await io::delay(context_.loop, end && !has_news ? io::Duration() : kSetAsideRetryDelay);
+    const io::Duration pause = end && !has_news ? io::Duration() : kSetAsideRetryDelay;
+    co_await io::delay(context_.loop, pause);
   }
 }
 

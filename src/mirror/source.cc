@@ -38,8 +38,8 @@ io::Flow<Result<SourceOffsets>> list_offsets(SourceConnection& leader, const kaf
 io::Flow<Result<kafka::FetchResponse>> fetch_from(SourceConnection& leader, const kafka::FetchRequest& request) {
   std::map<Uuid, std::string_view> names;
   for (const auto& topic : request.topics) names[topic.id] = topic.name;
-  WALRUS_CO_ASSIGN(kafka::FetchResponse response, co_await leader.call<kafka::FetchResponse>(
-                                                      names.contains(Uuid()) ? kFetchByName : kFetchById, request));
+  const auto& api = names.contains(Uuid()) ? kFetchByName : kFetchById;
+  WALRUS_CO_ASSIGN(kafka::FetchResponse response, co_await leader.call<kafka::FetchResponse>(api, request));
   if (response.error != KafkaError::kNone) {
     co_return fail(ErrorCode::kUnavailable, "the source answers " + name_of(response.error));
   }

@@ -149,9 +149,10 @@ class TopicSync {
   /// record that arrives between the two reads.
   io::Flow<SourceRanges> ranges_of(const std::vector<const SourceTopic*>& topics) {
     const std::int64_t start_ms = source_.config().start_ms();
+    const std::int64_t start_time = start_ms > 0 ? start_ms : kafka::ListOffsetsRequest::kEarliest;
     SourceRanges ranges;
     ranges.ends = co_await source_.offsets(topics, kafka::ListOffsetsRequest::kLatest);
-    ranges.starts = co_await source_.offsets(topics, start_ms > 0 ? start_ms : kafka::ListOffsetsRequest::kEarliest);
+    ranges.starts = co_await source_.offsets(topics, start_time);
     std::erase_if(ranges.starts, [&](const auto& start) { return !ranges.ends.contains(start.first); });
     for (auto& [name, start] : ranges.starts) {
       if (start == kNoLaterRecord) start = ranges.ends.at(name);

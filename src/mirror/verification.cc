@@ -68,8 +68,8 @@ class Verifier {
     if (request_.for_promotion) name_stopped_partitions();
     if (notices_.has_problem()) co_return Status();
     const bool is_whole_mirror = request_.topics.empty();
-    WALRUS_CO_ASSIGN(const SourceTopics described,
-                     co_await source_.describe(is_whole_mirror ? std::nullopt : std::optional(request_.topics)));
+    const auto names = is_whole_mirror ? std::nullopt : std::optional(request_.topics);
+    WALRUS_CO_ASSIGN(const SourceTopics described, co_await source_.describe(names));
     notices_.add_all(co_await sync_topics(context_, request_.mirror, source_, described));
     WALRUS_CO_TRY(choose_topics());
     const std::vector<const SourceTopic*> at_source = find_at_source(described);

@@ -80,8 +80,8 @@ io::Flow<Status> ReplicaProducers::catch_up() {
     }
     const SnapshotPtr reading = snapshot_;
     const bool is_local = partition->segments.find(reading->end.segment)->has_replica(context_.self);
-    const auto bytes = co_await replay_next(context_, partition, *reading,
-                                            has_leader() ? io::DiskClass::kReads : io::DiskClass::kRepair);
+    const io::DiskClass disk_class = has_leader() ? io::DiskClass::kReads : io::DiskClass::kRepair;
+    const auto bytes = co_await replay_next(context_, partition, *reading, disk_class);
     if (reading != snapshot_) continue;
     if (bytes) {
       code_probe<"a replica reads its producers from the log">();
@@ -103,7 +103,8 @@ io::Flow<> ReplicaProducers::leave_dropped_segments(metadata::PartitionPtr parti
 }
 
 io::Flow<Status> ReplicaProducers::find_better_snapshot(metadata::PartitionPtr partition) {
-  PeerSnapshot peers = co_await ask_peers(context_, partition, snapshot_ ? snapshot_->end.offset + 1 : Offset(0));
+  const Offset min_end = snapshot_ ? snapshot_->end.offset + 1 : Offset(0);
+  PeerSnapshot peers = co_await ask_peers(context_, partition, min_end);
   const bool must_wait = peers.may_come_later && partition->last().leader == context_.self;
   awaits_peer_since_ = must_wait ? std::optional(awaits_peer_since_.value_or(context_.loop.now())) : std::nullopt;
   code_probe<"a replica gets its producers from another node">(peers.latest.has_value());

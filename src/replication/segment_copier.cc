@@ -131,9 +131,9 @@ io::Flow<Status> SegmentCopier::fetch(Offset from) {
   const io::TimePoint began = context_.loop.now();
   const bool is_first_turn = source_ < options_.sources.size();
   if (has_source) {
-    batches =
-        co_await fetch_from_holder(context_.transport, sources_[source_], options_.segment.key, from, options_.version,
-                                   {.timeout = is_first_turn ? limits::kCallTimeout : kSlowSourceTimeout});
+    const io::Duration timeout = is_first_turn ? limits::kCallTimeout : kSlowSourceTimeout;
+    batches = co_await fetch_from_holder(context_.transport, sources_[source_], options_.segment.key, from,
+                                         options_.version, {.timeout = timeout});
   } else {
     batches = co_await read_bucket(from);
   }
@@ -163,8 +163,8 @@ io::Flow<> SegmentCopier::await_disk() {
   storage::Segment* const segment = context_.store.find(options_.segment.key);
   if (segment == nullptr) co_return;
   const bool is_whole = segment->end() >= options_.segment.end;
-  co_await storage::await_backlog_below(context_.loop, *segment,
-                                        is_whole ? storage::kLastCopyBacklogBytes : storage::kCopyBacklogBytes);
+  const auto backlog_bytes = is_whole ? storage::kLastCopyBacklogBytes : storage::kCopyBacklogBytes;
+  co_await storage::await_backlog_below(context_.loop, *segment, backlog_bytes);
 }
 
 Status SegmentCopier::append(const storage::Batches& batches) {

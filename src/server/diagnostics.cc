@@ -114,7 +114,8 @@ io::Flow<> Diagnostics::test() {
               {"limits", limits_json(config_)}};
   for (const std::string& directory : {config_.data_dir, config_.wal_dir}) {
     if (directory.empty()) continue;
-    Json disk = co_await test_volume(directory == config_.data_dir ? config_.node_directory() : directory);
+    const std::string tested = directory == config_.data_dir ? config_.node_directory() : directory;
+    Json disk = co_await test_volume(tested);
     result["disks"].push_back(std::move(disk));
   }
   const metadata::ViewPtr view = metadata_.view();

@@ -137,7 +137,8 @@ io::Flow<> NodeAdmission::keep_up(io::Loop& loop, metadata::MetadataClient& meta
                                                        : expected_);
       (void)co_await metadata::await_proposal(metadata, std::move(command));
     }
-    co_await io::delay(loop, view->cluster_secret().empty() ? io::Duration(kSecretPoll) : kTokenPoll);
+    const io::Duration pause = view->cluster_secret().empty() ? io::Duration(kSecretPoll) : kTokenPoll;
+    co_await io::delay(loop, pause);
     if (loop.now() < next_read) continue;
     next_read = loop.now() + kTokenPoll;
     if (Result<std::string> token = read_token(); token && *token != token_) {

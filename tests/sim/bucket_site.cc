@@ -245,7 +245,8 @@ io::Flow<> BucketSite::read(std::string topic, Scan& scan) {
       scan.end = records.header().end_offset().value();
     }
     if (scan.end >= part->end.value()) co_return;
-    co_await io::delay(cluster.world().environment(), part->batches.empty() ? 100ms : 0ms);
+    const io::Duration pause = part->batches.empty() ? 100ms : 0ms;
+    co_await io::delay(cluster.world().environment(), pause);
   }
 }
 

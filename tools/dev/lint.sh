@@ -9,7 +9,8 @@ lint_shell() { git grep -lE '^(#!.*bash|#!/bin/sh|# shellcheck shell=bash)$' | x
 lint_text() {
   local failed=0 check
   for check in "lint_layers --self-test" lint_layers "lint_tests --self-test" lint_tests \
-    "lint_sizes --self-test" lint_sizes "lint_conditionals --self-test" lint_conditionals lint_links lint_words "adr_index --check"; do
+    "lint_sizes --self-test" lint_sizes "lint_conditionals --self-test" lint_conditionals "lint_awaits --self-test" lint_awaits \
+    lint_links lint_words "adr_index --check"; do
     # shellcheck disable=SC2086  # a command with its argument
     "$ROOT"/tools/$check || failed=1
   done

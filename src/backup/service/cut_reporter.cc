@@ -16,9 +16,8 @@ CutReporter::CutReporter(const Context& context, const ShardParts& shard) : cont
 
 /// Subscribes only after a barrier: an earlier process of this node may have acted on the views up to it.
 io::Flow<> CutReporter::catch_up() {
-  do {
-    co_await io::delay(context_.loop, kCutRetryDelay);
-  } while (!co_await context_.barrier());
+  co_await io::delay(context_.loop, kCutRetryDelay);
+  while (!co_await context_.barrier()) co_await io::delay(context_.loop, kCutRetryDelay);
   subscription_ =
       context_.metadata.subscribe_ahead([this](const metadata::ViewPtr& before, const metadata::ViewPtr& next) {
         if (next->backup().state.in_flight() > before->version()) take_cuts(*before, *next);

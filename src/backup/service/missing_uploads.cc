@@ -124,7 +124,8 @@ io::Flow<Status> list_folders(object_store::Bucket& bucket, Timeline timeline, V
       listing[key] = page.sizes[key];
     }
   } while (!page.next.empty());
-  co_return listing.empty() ? Status() : co_await visit(folder, std::move(listing));
+  if (listing.empty()) co_return Status();
+  co_return co_await visit(folder, std::move(listing));
 }
 
 io::Flow<Status> expect_all_uploads(const Context& context, io::TimePoint deadline) {

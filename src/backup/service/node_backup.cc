@@ -265,7 +265,8 @@ io::Flow<> NodeBackup::keep_recalling() {
   for (io::Duration pause = kRecallPause;;) {
     co_await io::delay(context_.loop, pause);
     const metadata::ViewPtr view = context_.metadata.view();
-    const Result<bool> found = may_write(*view) ? co_await recall_segments(context_) : false;
+    Result<bool> found = false;
+    if (may_write(*view)) found = co_await recall_segments(context_);
     note("recall", found ? Status() : fail(found.error()));
     pause = view->scan_interval() + (!found ? kRetryPause : *found ? io::Duration(kNodePoll) : kRecallPause);
   }

@@ -178,7 +178,8 @@ class Sweep {
     std::vector<std::string> keys(std::views::keys(listing).begin(), std::views::keys(listing).end());
     if (!is_long_deleted(*DataName::parse(keys.front()))) co_await keep_needed(folder, keys);
     dead_.insert(dead_.end(), keys.begin(), keys.end());
-    co_return dead_.size() < kDeadKeysAtOnce ? Status() : co_await remove(std::exchange(dead_, {}));
+    if (dead_.size() < kDeadKeysAtOnce) co_return Status();
+    co_return co_await remove(std::exchange(dead_, {}));
   }
 
   /// Leaves only dead keys in the list. A folder with just as many objects as its upload costs no request.

@@ -256,9 +256,9 @@ io::Flow<Result<std::string>> restore_from_checkpoint(const Context& context, me
   Catalog catalog;
   WALRUS_CO_ASSIGN(catalog[state.timeline()].checkpoints, co_await list_checkpoints(context.bucket, state.timeline()));
   const std::vector<CheckpointName>& names = catalog[state.timeline()].checkpoints;
-  WALRUS_CO_ASSIGN(SavedTopic found, co_await (request.at_ms == 0 ? find_deleted(context, names, request.topic,
-                                                                                 view->find_topic(request.topic))
-                                                                  : find_at(context, catalog, request)));
+  auto search = request.at_ms == 0 ? find_deleted(context, names, request.topic, view->find_topic(request.topic))
+                                   : find_at(context, catalog, request);
+  WALRUS_CO_ASSIGN(SavedTopic found, co_await search);
   const CheckpointName chosen = found.checkpoint;
   const std::string time = time_text(chosen.time_ms);
 

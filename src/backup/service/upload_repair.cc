@@ -47,7 +47,9 @@ class UploadRepair {
       }
       if (verdict_.kind == Verdict::kIntact) ++context_.counters.damaged_uploads;
       // The next search reads the rewritten block again.
-      if (std::exchange(rewritten, damage->from) == damage->from || !co_await rewrite_object(*damage)) {
+      bool is_rewritten = false;
+      if (std::exchange(rewritten, damage->from) != damage->from) is_rewritten = co_await rewrite_object(*damage);
+      if (!is_rewritten) {
         WALRUS_CO_TRY(co_await give_up(*damage));
         co_return UploadVerdict{Verdict::kGivenUp};
       }
@@ -85,7 +87,8 @@ class UploadRepair {
     for (; i < index.size() && index[i].extent(upload).key == key; ++i) {
       const Extent extent = index[i].extent(upload);
       if (extent.position != object.size()) co_return false;
-      if (!co_await append_records(i > 0 ? index[i - 1].end : segment_.base, index[i].end, object)) co_return false;
+      const Offset from = i > 0 ? index[i - 1].end : segment_.base;
+      if (!co_await append_records(from, index[i].end, object)) co_return false;
       if (!check_extent(extent, std::string_view(object).substr(extent.position))) co_return false;
     }
     const std::size_t size = object.size();

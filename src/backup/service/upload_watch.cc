@@ -132,7 +132,8 @@ io::Flow<> UploadWatch::keep_scrubbing() {
       metadata::ChangeBackup change;
       change.set_request_scrub(true);
       const bool is_known = context_.metadata.view()->has(metadata::Feature::kCheckedUploads);
-      const Result<metadata::Version> requested = is_known ? co_await context_.propose(change) : 0;
+      Result<metadata::Version> requested = 0;
+      if (is_known) requested = co_await context_.propose(change);
       if (requested) {
         scrub_requested_at_ = *requested;
         scrub_requests_ -= requests;
@@ -151,7 +152,8 @@ io::Flow<> UploadWatch::keep_scrubbing() {
       round.set_passed_ms(state.passed_ms());
       round.set_running(true);
     }
-    const Status outcome = round.running() && is_lowest_node(*view) ? co_await scrub(round) : Status();
+    Status outcome;
+    if (round.running() && is_lowest_node(*view)) outcome = co_await scrub(round);
     report_(kScrubWork, outcome);
     if (!outcome) co_await io::delay(context_.loop, std::min(context_.options.interval, kScrubRetryPause));
   }

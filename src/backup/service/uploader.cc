@@ -188,7 +188,8 @@ io::Flow<> Uploader::work(std::deque<storage::SegmentKey>& queue) {
     const std::optional<Status> uploaded = co_await upload(key);
     if (shared_.full()) co_await write_shared();
     if (!uploaded || finish(key, *uploaded)) continue;
-    co_await io::delay(context_.loop, &queue == &inherited_ ? io::Duration(kPauseAfterFailedCopy) : kPauseAfterFailure);
+    const io::Duration pause = &queue == &inherited_ ? io::Duration(kPauseAfterFailedCopy) : kPauseAfterFailure;
+    co_await io::delay(context_.loop, pause);
   }
 }
 

@@ -35,7 +35,9 @@ io::Flow<> Evictor::run_round(metadata::ViewPtr view, bool leads_raft) {
     co_await metadata::scan_partitions(loop_, view, [&](const metadata::PartitionInfo& each) { planner.add(each); });
   }
   std::vector<Evictable> chosen = planner.chosen();
-  if (!chosen.empty() && !co_await has_claim()) co_return;
+  if (!chosen.empty()) {
+    if (!co_await has_claim()) co_return;
+  }
   due_since_.reset();
   co_await evict(std::move(chosen));
 }

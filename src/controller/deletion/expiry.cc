@@ -96,7 +96,8 @@ io::Flow<> expire_abandoned(io::Loop& loop, metadata::MetadataClient& metadata, 
                 retention.share_groups.value_or(limits::kShareGroupLife), retention.transactional_ids}) /
       1'000;
   const bool is_long = harmless > std::chrono::ceil<std::chrono::milliseconds>(kLongestRestFactor * shortest);
-  co_await io::delay(loop, std::max<io::Duration>(kMinExpiryRest, is_long ? kLongestRestFactor * shortest : shortest));
+  const io::Duration rest = is_long ? kLongestRestFactor * shortest : shortest;
+  co_await io::delay(loop, std::max<io::Duration>(kMinExpiryRest, rest));
 }
 
 }  // namespace walrus::controller

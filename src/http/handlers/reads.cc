@@ -180,9 +180,9 @@ Handled tail(Exchange& exchange, RecordScan& scan, const ReadOptions& options) {
     if (!page && page.error().code != ErrorCode::kNotLeader) co_return fail(page.error());
     if (!page) co_await io::delay(exchange.context.loop, kTailRetryPause);
     const bool has_records = page && !(*page)["records"].empty();
-    WALRUS_CO_TRY(co_await exchange.channel.stream(
-        std::exchange(opening, {}) + "id: " + scan.cursor() +
-        (has_records ? "\nevent: records\ndata: " + api::json_text(*page) : "") + "\n\n"));
+    const std::string event = has_records ? "\nevent: records\ndata: " + api::json_text(*page) : "";
+    WALRUS_CO_TRY(
+        co_await exchange.channel.stream(std::exchange(opening, {}) + "id: " + scan.cursor() + event + "\n\n"));
   } while (!scan.finished() && !exchange.channel.ending());
   co_return Response();
 }

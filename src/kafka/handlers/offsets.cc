@@ -343,7 +343,8 @@ io::Flow<> handle_offset_fetch(const Context& context, const Caller& caller, con
     return fetch_group_offsets(context, caller, many ? request.groups[i] : request.only, responder.version(),
                                request.stable, many ? response.groups[i] : response.only, caught_up);
   };
-  if (!co_await for_each_item(context, caller, many ? request.groups.size() : 1, Concurrency::kChanges, fetch)) {
+  const std::size_t count = many ? request.groups.size() : 1;
+  if (!co_await for_each_item(context, caller, count, Concurrency::kChanges, fetch)) {
     co_return;
   }
   if (caught_up) {

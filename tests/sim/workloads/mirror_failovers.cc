@@ -208,7 +208,8 @@ class FailoversWorkload : public Workload {
         8, 2, message,
         [](const kafka::OffsetCommitResponse& response) { return response.topics[0].partitions[0].error; });
     call.group = "g";
-    if (co_await site.kafka.call(std::move(call)) == KafkaError::kNone && &site == active_) {
+    const KafkaError error = co_await site.kafka.call(std::move(call));
+    if (error == KafkaError::kNone && &site == active_) {
       committed_[partition] = offset;
     }
   }

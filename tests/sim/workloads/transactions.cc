@@ -129,7 +129,10 @@ class TransactionsWorkload : public Workload {
     if (abandons_batch) client.deliver_later(co_await client.delay(producer.produce_request(topic, any_key())));
     // In v1 only a new epoch keeps such a batch or offset out of the next transaction.
     const bool needs_epoch = producer.protocol() == Protocol::kV1 && client.unanswered() > unanswered;
-    if (random().chance(0.2)) co_await pause(random().chance(0.03) ? 2 * kTransactionTimeout : 100ms);
+    if (random().chance(0.2)) {
+      const io::Duration time = random().chance(0.03) ? 2 * kTransactionTimeout : 100ms;
+      co_await pause(time);
+    }
     const bool commit = !abandons_batch && random().chance(0.55);
     const Ledger::Number number = producer.transaction();
     const KafkaError error = co_await producer.end(commit);
@@ -162,7 +165,8 @@ class TransactionsWorkload : public Workload {
       if (text) {
         co_await reader.fetch_text(bytes);
       } else {
-        co_await reader.fetch(bytes, 200, random().chance(0.2) ? bytes : 1);
+        const auto min_bytes = random().chance(0.2) ? bytes : 1;
+        co_await reader.fetch(bytes, 200, min_bytes);
       }
       if (!text && random().chance(0.03)) {
         reader.seek(static_cast<std::int64_t>(random().below(static_cast<std::uint64_t>(reader.position()) + 1)));
@@ -175,7 +179,11 @@ class TransactionsWorkload : public Workload {
     for (;;) {
       const std::size_t done = worker_.records().size();
       co_await worker_.work();
-      co_await (worker_.records().size() > done ? pause(20ms) : pause_reading(20ms));
+      if (worker_.records().size() > done) {
+        co_await pause(20ms);
+      } else {
+        co_await pause_reading(20ms);
+      }
     }
   }
 
