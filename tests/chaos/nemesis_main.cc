@@ -36,6 +36,7 @@ struct DrivenOptions {
   std::vector<std::string> kinds;
   std::vector<std::string> partitions;
   std::string folder;
+  bool disable_io_uring = false;
 };
 
 void print_line(const nlohmann::json& line) {
@@ -75,15 +76,18 @@ std::vector<std::string> make_faults(FaultyCluster& cluster, const DrivenOptions
 void run_driven(const DrivenOptions& options) {
   const std::filesystem::path bucket = std::filesystem::absolute(options.folder) / "bucket";
   std::filesystem::create_directories(bucket);
-  FaultyCluster cluster(
-      {.folder = options.folder,
-       .nodes = options.nodes,
-       .seed = options.seed,
-       .flags = {"--bucket", bucket.string(), "--backup-interval-s", "10", "--monitor-check-ms", "500"},
-       .kafka_responses = LinkRule{.delay = 2ms, .late = 0.1, .max_lateness = 600ms}});
+  FaultyCluster cluster({.folder = options.folder,
+                         .nodes = options.nodes,
+                         .seed = options.seed,
+                         .flags = {"--bucket", bucket.string(), "--backup-interval-s", "10", "--monitor-check-ms",
+                                   "500", fmt::format("--disable-io-uring={}", options.disable_io_uring)},
+                         .kafka_responses = LinkRule{.delay = 2ms, .late = 0.1, .max_lateness = 600ms}});
   cluster.start();
   print_addresses(cluster);
   std::vector<std::string> violations;
+  if (options.disable_io_uring && cluster.node(cluster.ids().front()).metrics().at("io_uring") != false) {
+    violations.emplace_back("the nodes use io_uring");
+  }
   std::string line;
   if (std::getline(std::cin, line)) violations = make_faults(cluster, options);
   std::getline(std::cin, line);
@@ -107,6 +111,7 @@ int main(int argc, char** argv) {
   app.add_option("--faults", options.kinds, "only these kinds, separated by commas")->delimiter(',');
   app.add_option("--partitions", options.partitions, "whose last copies are not wiped")->delimiter(',')->required();
   app.add_option("--folder", options.folder, "for data, logs and the bucket")->required();
+  app.add_flag("--disable-io-uring", options.disable_io_uring, "the nodes write their files with threads");
   CLI11_PARSE(app, argc, argv);
   try {
     walrus::chaos::run_driven(options);

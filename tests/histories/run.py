@@ -24,7 +24,7 @@ import progress
 from cluster import Cluster
 from deadlocks import DeadlockWatch
 from history import COPIES, EVENTS, FINAL_READERS, ROLES, RUNNER, TABLE, History, Partition
-from launch.servers import Trouble
+from launch.servers import SKIPPED_STATUS, Trouble
 
 Check = Callable[[History], Iterator[str]]
 TIMEOUT = 180  # seconds for each step on a healthy cluster
@@ -196,6 +196,7 @@ def run_once(programs: dict[str, pathlib.Path], chosen: argparse.Namespace) -> b
     folder = pathlib.Path(tempfile.mkdtemp(prefix="histories-", dir=chosen.directory))
     print(f"histories of {', '.join(programs)}: seed {chosen.seed}, {chosen.nodes} nodes, {chosen.seconds} s, in {folder}", flush=True)
     arguments = [f"--{name}={value}" for name in ("seed", "seconds", "nodes", "faults") if (value := getattr(chosen, name)) is not None]
+    arguments += ["--disable-io-uring"] * chosen.disable_io_uring
     with contextlib.ExitStack() as stack:
         cluster = Cluster(chosen.nemesis, folder, arguments)
         stack.enter_context(cluster.process)
@@ -220,6 +221,7 @@ def main() -> int:
     parser.add_argument("--seconds", type=int, default=60, help="of faults (default: 60)")
     parser.add_argument("--nodes", type=int, default=3, help="(default: 3)")
     parser.add_argument("--faults", help="only these kinds, separated by commas")
+    parser.add_argument("--disable-io-uring", action="store_true", help="as in most containers")
     parser.add_argument("--keep", action="store_true", help="keep the history and the logs of a good run, too")
     parser.add_argument("--directory", type=pathlib.Path, required=True, help=argparse.SUPPRESS)
     parser.add_argument("--nemesis", required=True, help=argparse.SUPPRESS)
@@ -238,7 +240,7 @@ def main() -> int:
         return 1
     if skipped := [client for client in clients if client not in programs]:
         print(f"SKIPPED, NOT TESTED: {', '.join(skipped)}")
-    return 0 if passed else 1
+    return 1 if not passed else SKIPPED_STATUS if skipped else 0
 
 
 if __name__ == "__main__":

@@ -17,7 +17,7 @@ from types import SimpleNamespace
 import ecosystem
 from cases import CASES, SAMPLE
 from clusters import Cluster, Kafka, Walrus, fetch_kafka
-from launch.servers import Trouble
+from launch.servers import SKIPPED_STATUS, Trouble
 from ledger import KINDS, Ledger
 from network import Network, leave_machine_network
 
@@ -166,12 +166,12 @@ def main() -> int:
     chosen.directory.mkdir(parents=True, exist_ok=True)
     chosen.folders = prepare(chosen)
     if not chosen.folders or not leave_machine_network():
-        print("error: nothing was tested: this needs root, and at least one client", file=sys.stderr)
-        return 1
+        print("SKIPPED: nothing was tested: this needs root, and at least one client", file=sys.stderr)
+        return SKIPPED_STATUS
     runs = SAMPLE if chosen.sample else [(name, {}) for name in chosen.cases or CASES]
     failed = [name for name, own in runs if not passes(name, argparse.Namespace(**vars(chosen) | own))]
     print(f"{len(runs) - len(failed)} of {len(runs)} cases have passed with {', '.join(chosen.folders)}", *failed, sep="\n  failed: ")
-    return 1 if failed else 0
+    return 1 if failed else SKIPPED_STATUS if len(chosen.folders) < len(set(chosen.client or PROGRAMS)) else 0
 
 
 if __name__ == "__main__":

@@ -49,5 +49,5 @@ dev_chaos() {
   step "the clients of walrus-chaos" "$(program dev walrus-chaos)" --folder "$BUILD_ROOT" "${length[@]}" "${arguments[@]}"
   [ ${#arguments[@]} -eq 0 ] || return 0
   # The default seccomp profiles of Docker and containerd forbid io_uring.
-  WALRUS_DISABLE_IO_URING=1 step "applications of Kafka's current clients, and nodes without io_uring" chaos_histories "${length[@]}"
+  step "applications of Kafka's current clients, and nodes without io_uring" chaos_histories --disable-io-uring "${length[@]}"
 }

@@ -10,6 +10,7 @@ from collections.abc import Callable
 from typing import Self
 
 PATIENCE = 60  # seconds for a server to start
+SKIPPED_STATUS = 77  # of a run in which nothing failed, but something could not be tested
 MAX_HELD_PORTS = 128
 HELD_PORTS: list[socket.socket] = []
 
@@ -18,15 +19,6 @@ Programs = dict[str, str]  # the path of each, by its name
 
 class Trouble(Exception):
     """An error that is shown to the user; the run goes on with the next measurement or ends."""
-
-
-def own_cgroup(controller: str) -> pathlib.Path:
-    """The directory of this process's control group of version 1, for a controller such as `cpu` or `memory`."""
-    for line in pathlib.Path("/proc/self/cgroup").read_text(encoding="utf-8").split():
-        _, controllers, path = line.split(":", 2)
-        if controller in controllers.split(","):
-            return pathlib.Path(f"/sys/fs/cgroup/{controller}{path}")
-    raise Trouble(f"a {controller} limit needs cgroups of version 1")
 
 
 def until[Found](condition: Callable[[], Found], what: str, seconds: float = 120) -> Found:
