@@ -5,7 +5,8 @@ import pathlib
 import subprocess
 from collections.abc import Generator
 
-from launch.servers import Server, Trouble
+from launch.cgroups import is_version_2, limited
+from launch.servers import Server
 
 DISK_CAP = 125_000_000  # bytes a second, the default of Amazon's gp3 volumes
 
@@ -25,20 +26,10 @@ def disk_of(folder: str) -> str:
 @contextlib.contextmanager
 def capped_disk(node: Server) -> Generator[None]:
     """Version 1 of cgroups does not limit what the kernel writes back from the page cache."""
-    root = pathlib.Path("/sys/fs/cgroup")
-    is_version_1 = (root / "blkio").is_dir()
-    parent = root / "blkio" if is_version_1 else root
-    group, pid = parent / f"walrus-bench-{node.pid}", str(node.pid)
-    with contextlib.ExitStack() as stack:
-        try:
-            disk = disk_of(node.folder)
-            limits = ({f"blkio.throttle.{way}_bps_device": f"{disk} {DISK_CAP}" for way in ("read", "write")} if is_version_1
-                      else {"io.max": f"{disk} rbps={DISK_CAP} wbps={DISK_CAP}"})
-            group.mkdir()
-            stack.callback(group.rmdir)
-            for name, text in (limits | {"cgroup.procs": pid}).items():
-                (group / name).write_text(text, encoding="utf-8")
-        except OSError as error:
-            raise Trouble(f"a cap on the disk needs root and a cgroup: {error}") from error
-        stack.callback(node.end_process, hard=True)  # a cgroup with a process cannot be removed
+    disk = disk_of(node.folder)
+    if is_version_2():
+        cap = limited(node.pid, "io", {"io.max": f"{disk} rbps={DISK_CAP} wbps={DISK_CAP}"})
+    else:
+        cap = limited(node.pid, "blkio", {f"blkio.throttle.{way}_bps_device": f"{disk} {DISK_CAP}" for way in ("read", "write")})
+    with cap:
         yield

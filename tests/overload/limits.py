@@ -15,7 +15,8 @@ QUOTA_PERIOD_US = 100_000
 @contextlib.contextmanager
 def limited_processors(cluster: Cluster) -> Generator[None]:
     quota = int(CORES * QUOTA_PERIOD_US)
-    limits = {"cpu.max": f"{quota} {QUOTA_PERIOD_US}"} if is_version_2() else {"cpu.cfs_period_us": QUOTA_PERIOD_US, "cpu.cfs_quota_us": quota}
+    limits = ({"cpu.max": f"{quota} {QUOTA_PERIOD_US}"} if is_version_2()
+              else {"cpu.cfs_period_us": QUOTA_PERIOD_US, "cpu.cfs_quota_us": quota})
     with contextlib.ExitStack() as stack:
         for process in cluster.processes.values():
             stack.enter_context(limited(process.pid, "cpu", limits))
