@@ -131,7 +131,8 @@ class OtherSystems(InFolder):
         self.write("g++", "#!/bin/sh\necho 12.2.0\n")
         self.write("cmake", "#!/bin/sh\necho cmake version 4.10.1\n")
         debian = 'ID=debian\nVERSION_ID="12"'
-        self.assertIn("lacks GCC 16 (g++ is 12.2), Node.js 26 (there is no node), so it needs Podman", self.dev("run", release=debian).stderr)
+        self.assertIn("lacks GCC 16 (g++ is 12.2), Node.js 26 (there is no node), so it needs Podman",
+                      self.dev("run", release=debian).stderr)
         self.engine("podman", "")
         self.assertIn("walrus-dev:run-", self.dev("run", release=debian).stdout)
 

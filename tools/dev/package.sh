@@ -25,7 +25,7 @@ try_packages() {
   local tests=$ROOT/tests/package suite
   step "the published files" "$tests/published_test" "$BUILD_ROOT/dist"
   step "unknown libraries" "$tests/unknown_library_test" "$(build_dir package)"
-  step "the formats of containers" "$tests/formats_test" "$BUILD_ROOT"
+  step "the formats of containers" "$tests/formats_test"
   for suite in bookworm trixie; do step "the packages on $suite" "$tests/debian_test" "$BUILD_ROOT" "$suite"; done
   step "three containers" "$tests/container_test" "$BUILD_ROOT"
   step "the image under Testcontainers, in Kafka's Compose files and in the Helm chart" "$tests/image_test" "$BUILD_ROOT"

@@ -36,7 +36,7 @@ dev_upgrade() {
     step "building $commit" build_released "$commit"
   done
   step "the examples of $FIRST_RELEASE, with today's libraries" \
-    "$ROOT/tests/package/packages_test" "$(build_dir dev)" "$(build_dir "released-$FIRST_RELEASE")" g++ ''
+    "$ROOT/tests/package/packages_test" "$(build_dir dev)" "$(build_dir "released-$FIRST_RELEASE")" g++
   step "node by node from $FIRST_RELEASE" upgrade_test rolling_test "$FIRST_RELEASE"
   step "from $FIRST_RELEASE to TLS and users" \
     env WALRUSD_BEFORE="$(released_walrusd "$FIRST_RELEASE")" "$(build_dir dev)/tests/security/secured_test" --gtest_filter='ChangeToTls.*'
