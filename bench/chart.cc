@@ -102,14 +102,16 @@ std::vector<std::pair<double, std::string>> ticks_of(const Axis& axis, const Ran
   const auto add = [&](double value) { ticks.emplace_back(value, tick_text(value, axis.unit)); };
   if (axis.scale == Axis::Scale::kLinear) {
     const double step = linear_step(range);
-    for (double value = std::ceil(range.low / step) * step; value <= range.high * 1.0001; value += step) add(value);
+    const double first = std::ceil(range.low / step) * step;
+    for (int i = 0; first + i * step <= range.high * 1.0001; ++i) add(first + i * step);
     return ticks;
   }
   const bool few = range.high / range.low < 1000;
-  for (double power = std::pow(10, std::floor(std::log10(range.low))); power <= range.high * 1.0001; power *= 10) {
+  const double first_power = std::pow(10, std::floor(std::log10(range.low)));
+  for (int decade = 0; first_power * std::pow(10, decade) <= range.high * 1.0001; ++decade) {
     for (const double factor : {1.0, 2.0, 5.0}) {
       if (factor > 1 && !few) break;
-      const double value = factor * power;
+      const double value = factor * first_power * std::pow(10, decade);
       if (value >= range.low * 0.9999 && value <= range.high * 1.0001) add(value);
     }
   }

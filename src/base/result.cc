@@ -12,4 +12,6 @@ std::unexpected<Error> fail(ErrorCode code, std::string detail) {
 
 std::unexpected<Error> fail(const Error& error) { return std::unexpected(error); }
 
+std::unexpected<Error> fail(Error&& error) { return std::unexpected(std::move(error)); }
+
 }  // namespace walrus

@@ -17,6 +17,7 @@ using Status = Result<void>;
 [[gnu::cold]] std::unexpected<Error> fail(ErrorCode code, const char* detail = "");
 [[gnu::cold]] std::unexpected<Error> fail(ErrorCode code, std::string detail);
 [[gnu::cold]] std::unexpected<Error> fail(const Error& error);
+[[gnu::cold]] std::unexpected<Error> fail(Error&& error);
 
 }  // namespace walrus
 
