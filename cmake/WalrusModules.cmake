@@ -11,6 +11,9 @@ target_compile_options(walrus_options INTERFACE -Wall -Wextra -Wno-missing-field
 target_compile_options(walrus_options INTERFACE -fPIC)
 # The optimizer gives this warning for impossible paths in Boost's small_vector.
 target_compile_options(walrus_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overread>)
+if(WALRUS_OPTIMIZE_ALL OR WALRUS_SANITIZE)  # and in these builds this one, for the unused half of a std::expected
+  target_compile_options(walrus_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+endif()
 if(CMAKE_UNITY_BUILD)  # GCC takes the joined sources for headers, and warns of their local types
   target_compile_options(walrus_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 else()

@@ -6,7 +6,7 @@ source=$(realpath "$here/../..")
 build=$(realpath "$1")
 export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
 # A bare root trusts the authorities that this machine has added, such as that of a proxy, once it has ca-certificates.
-trust=({SSL_CERT_FILE,NODE_EXTRA_CA_CERTS}=/etc/ssl/certs/ca-certificates.crt)
+trust=({SSL_CERT_FILE,NODE_EXTRA_CA_CERTS}"=/etc/ssl/certs/ca-certificates.crt")
 
 # bare_root <suite> [architecture]: sets $root to a fresh one, which goes when the script ends. The mirror is that of this machine.
 bare_root() {
