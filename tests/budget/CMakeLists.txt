@@ -10,7 +10,8 @@ walrus_compile_as(walrus_budget data_path)
 add_executable(walrus-budget main.cc)
 target_link_libraries(walrus-budget PRIVATE walrus_budget CLI11::CLI11)
 walrus_compile_as(walrus-budget test)
-# Debian 12's valgrind stumbles over DWARF 5; names of functions stay.
+# Debian 12's valgrind stumbles over DWARF 5, and finds no functions in what mold has linked.
+set_target_properties(walrus-budget PROPERTIES LINKER_TYPE BFD)
 target_link_options(walrus-budget PRIVATE -Wl,--strip-debug)
 
 walrus_test(budget_test SOURCES budget_test.cc LIBS walrus_budget)

@@ -53,9 +53,9 @@ std::vector<std::string> serve_command(const Workload& workload, std::uint64_t t
 double instructions_in(const std::filesystem::path& callgrind_out) {
   std::ifstream file(callgrind_out);
   for (std::string line; std::getline(file, line);) {
-    if (line.starts_with("totals: ")) return std::stod(line.substr(8));
+    if (line.starts_with("totals: ") && line != "totals: 0") return std::stod(line.substr(8));
   }
-  throw std::runtime_error(callgrind_out.string() + " has no totals");
+  throw std::runtime_error("callgrind has counted no instructions: " + callgrind_out.string());
 }
 
 double count_instructions(const Workload& workload, const CountOptions& options) {
