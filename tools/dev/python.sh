@@ -73,7 +73,6 @@ python_files() { { git ls-files '*.py' && git grep -l '^#!.*python3\( -B\)\?$'; 
 
 lint_python() {
   local failed=0
-  use_python lint
   python_files | xargs ruff check --quiet --no-cache || failed=1
   python_files | grep -v '^tests/' | xargs mypy --cache-dir "$BUILD_ROOT/mypy" || failed=1
   return $failed
