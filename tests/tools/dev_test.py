@@ -123,7 +123,8 @@ class OtherSystems(InFolder):
         for release, name in systems.items():
             done = self.dev("run", release=release)
             self.assertEqual(done.returncode, 1)
-            self.assertRegex(done.stderr, rf"\Aerror: .*this is {name}, .* needs Podman or Docker\n.*install one of them.*\n\Z")
+            self.assertRegex(done.stderr, rf"\Aerror: .*this is {name}, .* needs Podman or Docker\n"
+                                          r".*install one of them, or what is missing\n\Z")
 
     def test_a_debian_with_its_own_tools_is_told_which_are_too_old_or_gets_the_container(self):
         self.write("dpkg-query", '#!/bin/sh\nshift 3\nfor name; do echo "ii |$name|99"; done\n')
