@@ -23,7 +23,11 @@ elseif(NOT DEFINED WALRUS_COMPONENTS)  # as part of another project (FetchConten
   set(WALRUS_COMPONENTS client store)
 endif()
 
-if(NOT WALRUS_FUZZ AND NOT (CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 16))
+if(WALRUS_FUZZ)  # clang would take Debian's older standard library
+  execute_process(COMMAND g++ -print-libgcc-file-name OUTPUT_VARIABLE libgcc OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+  cmake_path(GET libgcc PARENT_PATH gcc_directory)
+  string(APPEND CMAKE_CXX_FLAGS " --gcc-install-dir=${gcc_directory}")
+elseif(NOT (CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 16))
   message(FATAL_ERROR "Walrus needs GCC 16 or later, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}")
 endif()
 
